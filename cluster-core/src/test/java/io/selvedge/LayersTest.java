@@ -24,13 +24,14 @@ import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Checks that the pure packages use no Akka, I/O, clocks, randomness or threads, and that their dependencies point in one direction.
+ * Checks that the pure packages use no Akka, I/O, clocks, randomness or threads, and that their
+ * dependencies point in one direction.
  */
 @AnalyzeClasses(packages = "io.selvedge", importOptions = ImportOption.DoNotIncludeTests.class)
 class LayersTest {
     private static final String MODEL = "io.selvedge.model..";
     private static final String WIRE = "io.selvedge.wire..";
-    private static final String FABRIC = "io.selvedge.replication..";
+    private static final String REPLICATION = "io.selvedge.replication..";
     private static final String PLAN = "io.selvedge.plan..";
     private static final String PATHS = "io.selvedge.paths..";
     private static final String REPORT = "io.selvedge.report..";
@@ -38,7 +39,7 @@ class LayersTest {
     private static final String PROTO = "io.selvedge.wire.proto..";
 
     @ArchTest
-    static final ArchRule PURE_PACKAGES_KNOW_NO_AKKA =
+    static final ArchRule PURE_PACKAGES_DO_NOT_USE_AKKA =
             pure().should()
                     .dependOnClassesThat()
                     .resideInAnyPackage("akka..", "scala..")
@@ -51,10 +52,12 @@ class LayersTest {
                             resideInAnyPackage(
                                             "java.io..", "java.nio.file..", "java.nio.channels..")
                                     .and(not(type(Serializable.class))))
-                    .because("the pure packages must run unchanged and deterministically in" + " the simulator");
+                    .because(
+                            "the pure packages must run unchanged and deterministically in"
+                                    + " the simulator");
 
     @ArchTest
-    static final ArchRule PURE_PACKAGES_KNOW_NO_NETWORK =
+    static final ArchRule PURE_PACKAGES_DO_NOT_USE_NETWORK =
             pure().and(not(type(IpAddress.class)))
                     .should()
                     .dependOnClassesThat()
@@ -102,47 +105,49 @@ class LayersTest {
                     .because("each object is confined to one thread, which the caller chooses");
 
     @ArchTest
-    static final ArchRule ONLY_WIRE_KNOWS_PROTOBUF =
+    static final ArchRule ONLY_WIRE_USES_PROTOBUF =
             noClasses()
                     .that()
                     .resideOutsideOfPackage(WIRE)
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(PROTO, "com.google.protobuf..")
-                    .because("only the wire package decodes untrusted bytes, and it" + " validates each field");
+                    .because(
+                            "only the wire package decodes untrusted bytes, and it"
+                                    + " validates each field");
 
     @ArchTest
-    static final ArchRule THE_MODEL_KNOWS_NOTHING_ELSE =
+    static final ArchRule MODEL_DEPENDS_ON_NO_OTHER_LAYER =
             noClasses()
                     .that()
                     .resideInAPackage(MODEL)
                     .should()
                     .dependOnClassesThat()
-                    .resideInAnyPackage(WIRE, FABRIC, PLAN, PATHS, REPORT, NODE_CORE)
+                    .resideInAnyPackage(WIRE, REPLICATION, PLAN, PATHS, REPORT, NODE_CORE)
                     .because("all other packages build on the model");
 
     @ArchTest
-    static final ArchRule WIRE_KNOWS_ONLY_THE_MODEL =
+    static final ArchRule WIRE_DEPENDS_ONLY_ON_MODEL =
             noClasses()
                     .that()
                     .resideInAPackage(WIRE)
                     .should()
                     .dependOnClassesThat()
-                    .resideInAnyPackage(FABRIC, PLAN, PATHS, REPORT)
+                    .resideInAnyPackage(REPLICATION, PLAN, PATHS, REPORT)
                     .because("merging and trust checks belong to the packages that read records");
 
     @ArchTest
-    static final ArchRule FABRIC_DOES_NOT_PLAN =
+    static final ArchRule REPLICATION_DOES_NOT_DEPEND_ON_PLANNING =
             noClasses()
                     .that()
-                    .resideInAPackage(FABRIC)
+                    .resideInAPackage(REPLICATION)
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(PLAN, PATHS, REPORT)
                     .because("plans are derived from records, never the reverse");
 
     @ArchTest
-    static final ArchRule NOTHING_WAITS_FOR_A_REPORT =
+    static final ArchRule PLANNING_DOES_NOT_DEPEND_ON_REPORTS =
             noClasses()
                     .that()
                     .resideInAnyPackage(PLAN, PATHS)
@@ -152,10 +157,10 @@ class LayersTest {
                     .because("reports describe completed actions and must not influence them");
 
     @ArchTest
-    static final ArchRule NOBODY_BELOW_KNOWS_THE_NODE =
+    static final ArchRule NO_LAYER_DEPENDS_ON_NODE_CORE =
             noClasses()
                     .that()
-                    .resideInAnyPackage(WIRE, FABRIC, PLAN, PATHS, REPORT)
+                    .resideInAnyPackage(WIRE, REPLICATION, PLAN, PATHS, REPORT)
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage(NODE_CORE)
@@ -164,7 +169,7 @@ class LayersTest {
     private static GivenClassesConjunction pure() {
         return noClasses()
                 .that()
-                .resideInAnyPackage(MODEL, WIRE, FABRIC, PLAN, PATHS, REPORT, NODE_CORE)
+                .resideInAnyPackage(MODEL, WIRE, REPLICATION, PLAN, PATHS, REPORT, NODE_CORE)
                 .and(not(resideInAPackage(PROTO)));
     }
 }

@@ -13,13 +13,14 @@ import java.time.Instant;
 import java.util.Random;
 
 /**
- * Checks that the decision logic of the entities does not depend on Akka, I/O, the system clock or a random generator of its own.
+ * Checks that the decision logic of the entities does not depend on Akka, I/O, the system clock or
+ * a random generator of its own.
  */
 @AnalyzeClasses(
         packages = "io.selvedge.actors",
         importOptions = ImportOption.DoNotIncludeTests.class)
 class PurityTest {
-    private static final String[] CORES = {
+    private static final String[] PURE_PACKAGES = {
         "io.selvedge.actors.entity..",
         "io.selvedge.actors.command..",
         "io.selvedge.actors.allocation..",
@@ -32,10 +33,10 @@ class PurityTest {
     };
 
     @ArchTest
-    static final ArchRule CORES_KNOW_NO_AKKA_AND_NO_IO =
+    static final ArchRule NO_AKKA_OR_IO_DEPENDENCIES =
             noClasses()
                     .that()
-                    .resideInAnyPackage(CORES)
+                    .resideInAnyPackage(PURE_PACKAGES)
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(
@@ -48,10 +49,10 @@ class PurityTest {
                     .because("the same logic runs both in actors and in property tests");
 
     @ArchTest
-    static final ArchRule TIME_AND_CHANCE_ARE_ARGUMENTS =
+    static final ArchRule NO_CLOCK_OR_RANDOM_DEPENDENCIES =
             noClasses()
                     .that()
-                    .resideInAnyPackage(CORES)
+                    .resideInAnyPackage(PURE_PACKAGES)
                     .should()
                     .dependOnClassesThat()
                     .belongToAnyOf(Clock.class, Random.class)

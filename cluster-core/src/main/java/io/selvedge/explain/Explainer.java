@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.Explanation.CheckResult;
 import io.selvedge.explain.Explanation.Link;
-import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -15,13 +15,13 @@ import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Reason;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -34,123 +34,133 @@ import org.jspecify.annotations.Nullable;
  * Diagnoses connectivity from the local node to another node, using only the local node's state.
  */
 public final class Explainer {
-    private final ExplainContext now;
-    private final Believed<NodeGrant> here;
-    private final Believed<NodeGrant> there;
+    private final ExplainContext context;
+    private final Trusted<NodeGrant> here;
+    private final Trusted<NodeGrant> there;
     private final @Nullable PeerPlan peer;
     private final @Nullable PeerPlan connector;
-    private final List<Reached> links = new ArrayList<>();
+    private final List<CheckResult> links = new ArrayList<>();
 
     private Explainer(
-            ExplainContext now,
-            Believed<NodeGrant> here,
+            ExplainContext context,
+            Trusted<NodeGrant> here,
             Subject target,
-            Believed<NodeGrant> there) {
-        this.now = now;
+            Trusted<NodeGrant> there) {
+        this.context = context;
         this.here = here;
         this.there = there;
         this.connector =
-                now.plan().peers().values().stream()
-                        .filter(each -> isConnector(now, each.peer()))
-                        .min(Comparator.comparing(each -> isStandby(now, each)))
+                context.plan().peers().values().stream()
+                        .filter(each -> isConnector(context, each.peer()))
+                        .min(Comparator.comparing(each -> isStandby(context, each)))
                         .orElse(null);
         // Cloud nodes that are not direct peers are reached through the connector.
-        this.peer = now.plan().peers().getOrDefault(target, connector);
+        this.peer = context.plan().peers().getOrDefault(target, connector);
     }
 
     /**
      * Checks each requirement for traffic from the local node to the target node.
+     *
      * @param target the node's name, subject or fabric address, or the address of a pod on the node
      * @throws IllegalArgumentException if the target is the local node
      */
-    public static Explanation explain(ExplainContext now, String target) {
-        var self = now.plan().self();
-        var here = now.view().grant(self);
+    public static Explanation explain(ExplainContext context, String target) {
+        var self = context.plan().self();
+        var here = context.view().grant(self);
         if (here == null) {
-            return ungranted(
+            return missingGrant(
                     self.toString(),
                     target,
-                    "this node has no grant: the grant has not arrived yet, or the" + " node's key was revoked",
-                    "enroll the node with 'selvedge enroll node', or wait until it" + " has synchronized with a cloud node");
+                    "this node has no grant: the grant has not arrived yet, or the"
+                            + " node's key was revoked",
+                    "enroll the node with 'selvedge enroll node', or wait until it"
+                            + " has synchronized with a cloud node");
         }
         var name = here.payload().name();
-        var found = find(now.view(), target);
-        var there = found == null ? null : now.view().grant(found);
+        var found = find(context.view(), target);
+        var there = found == null ? null : context.view().grant(found);
         if (found == null || there == null) {
-            return ungranted(
+            return missingGrant(
                     name,
                     target,
-                    ("%s has no grant for %s: the two nodes share no Community, or" + " the grant has not arrived yet")
+                    ("%s has no grant for %s: the two nodes share no Community, or"
+                                    + " the grant has not arrived yet")
                             .formatted(name, target),
                     "run this command on a cloud node, which stores the grants of all nodes");
         }
         if (found.equals(self)) {
             throw new IllegalArgumentException(
-                    ("%s refers to the local node %s: traffic between pods on the" + " same node does not use a tunnel")
+                    ("%s refers to the local node %s: traffic between pods on the"
+                                    + " same node does not use a tunnel")
                             .formatted(target, name));
         }
-        return new Explainer(now, here, found, there).chain();
+        return new Explainer(context, here, found, there).runChecks();
     }
 
     /**
-     * Returns the grant and Community checks for two nodes, which can be evaluated from records without querying either node. The view must contain the grants of both nodes.
+     * Returns the grant and Community checks for two nodes, which can be evaluated from records
+     * without querying either node. The view must contain the grants of both nodes.
      */
-    public static List<Reached> byRecords(View view, Subject from, Subject to) {
+    public static List<CheckResult> checkRecords(View view, Subject from, Subject to) {
         var here = Objects.requireNonNull(view.grant(from));
         var there = Objects.requireNonNull(view.grant(to));
-        var granted = granted(here, there);
+        var grantCheck = grantCheck(here, there);
         if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
-            return List.of(granted);
+            return List.of(grantCheck);
         }
         var allowed =
-                new Reached(
+                new CheckResult(
                         Link.COMMUNITY,
-                        State.HOLDS,
+                        State.OK,
                         "the grants of both nodes allow traffic between their pods",
-                        granted.records(),
+                        grantCheck.records(),
                         "");
-        return List.of(granted, IsolatedPair.of(view, from, to).orElse(allowed));
+        return List.of(grantCheck, IsolatedPair.of(view, from, to).orElse(allowed));
     }
 
-    private static Reached granted(Believed<NodeGrant> here, Believed<NodeGrant> there) {
-        return new Reached(
+    private static CheckResult grantCheck(Trusted<NodeGrant> here, Trusted<NodeGrant> there) {
+        return new CheckResult(
                 Link.GRANT,
-                State.HOLDS,
+                State.OK,
                 "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
                 List.of(here.record(), there.record()),
                 "");
     }
 
-    private static Explanation ungranted(String from, String to, String says, String fix) {
+    private static Explanation missingGrant(String from, String to, String message, String fix) {
         return new Explanation(
-                from, to, List.of(new Reached(Link.GRANT, State.BROKEN, says, List.of(), fix)));
+                from,
+                to,
+                List.of(new CheckResult(Link.GRANT, State.FAILED, message, List.of(), fix)));
     }
 
-    private static boolean isStandby(ExplainContext now, PeerPlan connector) {
-        var path = now.paths().get(connector.name());
-        return path != null && path.course().standby();
+    private static boolean isStandby(ExplainContext context, PeerPlan connector) {
+        var path = context.paths().get(connector.name());
+        return path != null && path.details().standby();
     }
 
-    private static boolean isConnector(ExplainContext now, Subject node) {
-        var grant = now.view().grant(node);
+    private static boolean isConnector(ExplainContext context, Subject node) {
+        var grant = context.view().grant(node);
         return grant != null && grant.payload().isConnector();
     }
 
     /**
      * Resolves user input to a node, or returns null if no grant in the view matches.
+     *
      * @param target a node's name, subject or fabric address, or the address of a pod on the node
      */
     public static @Nullable Subject find(View view, String target) {
         var address = address(target);
         for (var grant : view.grants().entrySet()) {
-            var says = grant.getValue().payload();
-            boolean meant =
+            var payload = grant.getValue().payload();
+            boolean matches =
                     address == null
-                            ? says.name().equals(target) || grant.getKey().toString().equals(target)
-                            : says.fabricAddress().equals(address)
-                                    || says.podCidrs().stream()
+                            ? payload.name().equals(target)
+                                    || grant.getKey().toString().equals(target)
+                            : payload.fabricAddress().equals(address)
+                                    || payload.podCidrs().stream()
                                             .anyMatch(cidr -> cidr.contains(address));
-            if (meant) {
+            if (matches) {
                 return grant.getKey();
             }
         }
@@ -158,7 +168,8 @@ public final class Explainer {
     }
 
     /**
-     * Parses the text as an IP address, or returns null if it is not one, for example because it is a node name.
+     * Parses the text as an IP address, or returns null if it is not one, for example because it is
+     * a node name.
      */
     public static @Nullable IpAddress address(String text) {
         try {
@@ -168,11 +179,11 @@ public final class Explainer {
         }
     }
 
-    private Explanation chain() {
-        links.add(granted(here, there));
-        if (community() && path()) {
-            ike();
-            var allowed = allowance();
+    private Explanation runChecks() {
+        links.add(grantCheck(here, there));
+        if (checkCommunity() && path()) {
+            checkIke();
+            var allowed = allowReason();
             step(
                     Link.FILTER,
                     Step.FIREWALL,
@@ -184,169 +195,182 @@ public final class Explainer {
                     Link.ROUTE,
                     Step.ROUTE,
                     "routes",
-                    new Reason(routes(), carrier().reason().records()));
-            probes();
+                    new Reason(routes(), nextHop().reason().records()));
+            checkProbes();
         }
         return new Explanation(name(here), name(there), links);
     }
 
-    private boolean community() {
-        var why = allowance();
+    private boolean checkCommunity() {
+        var why = allowReason();
         if (why != null) {
-            holds(Link.COMMUNITY, why.rule(), why.records());
+            addPassed(Link.COMMUNITY, why.rule(), why.records());
             return true;
         }
         if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
-            holds(Link.COMMUNITY, "one of the nodes has no pods, so only node-to-node traffic applies", List.of());
+            addPassed(
+                    Link.COMMUNITY,
+                    "one of the nodes has no pods, so only node-to-node traffic applies",
+                    List.of());
             return true;
         }
-        links.add(IsolatedPair.seen(now.view(), now.plan().self(), subject()));
+        links.add(IsolatedPair.failedCheck(context.view(), context.plan().self(), subject()));
         return false;
     }
 
     /**
-     * Returns the reason why traffic between the pods of the two nodes is allowed, or null if it is not allowed.
+     * Returns the reason why traffic between the pods of the two nodes is allowed, or null if it is
+     * not allowed.
      */
-    private @Nullable Reason allowance() {
+    private @Nullable Reason allowReason() {
         for (var from : here.payload().podCidrs()) {
             for (var to : there.payload().podCidrs()) {
                 if (from.isV6() == to.isV6()) {
-                    var planned = now.plan().filter().get(new Pair(from, to).key());
+                    var planned = context.plan().filter().get(new Pair(from, to).key());
                     if (planned != null) {
                         return planned.reason();
                     }
                 }
             }
         }
-        var settings = now.view().settings();
+        var settings = context.view().settings();
         return settings != null
-                        && settings.payload().cloud().attaches(here.payload())
-                        && !here.payload().isClosedTo(there.payload())
+                        && settings.payload().cloud().usesForeignCni(here.payload())
+                        && !here.payload().isIsolatedFrom(there.payload())
                 ? new Reason("cloud access is allowed by default", List.of(settings.record()))
                 : null;
     }
 
     private boolean path() {
         if (peer == null) {
-            broken(
+            addBroken(
                     Link.PATH,
                     "no connector is known and there is no direct path",
                     List.of(),
-                    "add a connector to the Fabric resource and check that its node" + " is enrolled");
+                    "add a connector to the Fabric resource and check that its node"
+                            + " is enrolled");
             return false;
         }
-        var path = now.paths().get(peer.name());
+        var path = context.paths().get(peer.name());
         var planned = peer.reason();
         if (path == null) {
-            unknown(Link.PATH, "planned but not attempted yet: " + planned.rule(), planned.records());
+            addUnknown(
+                    Link.PATH,
+                    "planned but not attempted yet: " + planned.rule(),
+                    planned.records());
         } else if (path.state() == PeerPath.State.UP) {
-            var detour = path.way() == Way.RELAY ? detour() : null;
+            var relayFallback = path.type() == PathType.RELAY ? relayFallback() : null;
             add(
                     Link.PATH,
-                    detour == null ? State.HOLDS : State.WEAK,
+                    relayFallback == null ? State.OK : State.DEGRADED,
                     "%s for %s; %s"
                             .formatted(
-                                    way(path),
+                                    describePath(path),
                                     age(path.sinceMillis()),
-                                    detour == null ? planned.rule() : detour),
+                                    relayFallback == null ? planned.rule() : relayFallback),
                     planned.records(),
                     "");
         } else {
             var own = fault();
-            var cause = own != null && own.step() == Step.NODE ? own.words() : null;
-            broken(
+            var cause = own != null && own.step() == Step.NODE ? own.message() : null;
+            addBroken(
                     Link.PATH,
                     "no path for %s; %s"
                             .formatted(
                                     age(path.sinceMillis()),
                                     cause == null ? planned.rule() : cause),
                     planned.records(),
-                    cause == null ? missing() : "");
+                    cause == null ? missingTunnelCause() : "");
         }
         return true;
     }
 
     /**
-     * Returns the reason why traffic uses the relay although a direct path is planned, or null if there is no such fallback.
+     * Returns the reason why traffic uses the relay although a direct path is planned, or null if
+     * there is no such fallback.
      */
-    private @Nullable String detour() {
+    private @Nullable String relayFallback() {
         var fault = fault();
-        return fault != null && fault.step() == Step.DETOUR ? fault.words() : null;
+        return fault != null && fault.step() == Step.RELAYED ? fault.message() : null;
     }
 
-    private String way(PeerPath path) {
-        return switch (path.way()) {
+    private String describePath(PeerPath path) {
+        return switch (path.type()) {
             case DIRECT -> "direct";
             case LAN -> "direct over the LAN";
             case RELAY ->
-                    "relayed through " + (carrier().equals(peer) ? "the fabric" : carrier().name());
+                    "relayed through " + (nextHop().equals(peer) ? "the fabric" : nextHop().name());
             case NONE -> "no path";
         };
     }
 
     /**
-     * Returns the diagnosed cause of the missing tunnel, or a hint to retry while the diagnosis is still running. Guessing that the peer is down could send the operator to the wrong host.
+     * Returns the diagnosed cause of the missing tunnel, or a hint to retry while the diagnosis is
+     * still running. Guessing that the peer is down could send the operator to the wrong host.
      */
-    private String missing() {
+    private String missingTunnelCause() {
         var health = health();
-        var fault = health == null || health.health() != Health.DEAD ? null : health.fault();
-        return fault == null || fault.equals(Fault.SOUGHT) ? Explanation.SOUGHT : fault.words();
+        var fault = health == null || health.health() != Health.DOWN ? null : health.fault();
+        return fault == null || fault.equals(Fault.DIAGNOSING)
+                ? Explanation.DIAGNOSIS_PENDING
+                : fault.message();
     }
 
-    private void ike() {
-        var carrier = carrier();
-        var path = now.paths().get(carrier.name());
-        var records = carrier.reason().records();
-        var fault = now.faults().get(carrier.daemon() == Daemon.RELAY ? "ipsec" : "ipsec-direct");
+    private void checkIke() {
+        var nextHop = nextHop();
+        var path = context.paths().get(nextHop.name());
+        var records = nextHop.reason().records();
+        var fault =
+                context.faults().get(nextHop.daemon() == Daemon.RELAY ? "ipsec" : "ipsec-direct");
         if (path != null && path.state() == PeerPath.State.UP) {
-            var stands = "IKE SA %s with %s".formatted(listed(path.ikeIds()), carrier.name());
+            var description =
+                    "IKE SA %s with %s".formatted(commaSeparated(path.ikeIds()), nextHop.name());
             if (fault == null) {
-                holds(Link.IKE, stands, records);
+                addPassed(Link.IKE, description, records);
             } else {
-                add(Link.IKE, State.WEAK, stands + "; " + fault, records, "");
+                add(Link.IKE, State.DEGRADED, description + "; " + fault, records, "");
             }
         } else if (path == null) {
-            unknown(Link.IKE, "no IKE SA with %s yet".formatted(carrier.name()), records);
+            addUnknown(Link.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
         } else {
-            broken(
+            addBroken(
                     Link.IKE,
-                    fault == null ? "no IKE SA with " + carrier.name() : fault,
+                    fault == null ? "no IKE SA with " + nextHop.name() : fault,
                     records,
-                    fault == null ? missing() : "");
+                    fault == null ? missingTunnelCause() : "");
         }
     }
 
-    /**
-     * Returns the peer whose tunnel the traffic uses: the target itself or a relay.
-     */
-    private PeerPlan carrier() {
+    /** Returns the peer whose tunnel the traffic uses: the target itself or a relay. */
+    private PeerPlan nextHop() {
         var planned = Objects.requireNonNull(peer);
-        var path = now.paths().get(planned.name());
-        boolean relayed = path == null ? planned.connection() == null : path.way() == Way.RELAY;
-        var named = path == null ? null : path.course().relay();
-        return now.plan().peers().values().stream()
-                .filter(each -> each.name().equals(named))
+        var path = context.paths().get(planned.name());
+        boolean relayed =
+                path == null ? planned.connection() == null : path.type() == PathType.RELAY;
+        var relayName = path == null ? null : path.details().relay();
+        return context.plan().peers().values().stream()
+                .filter(each -> each.name().equals(relayName))
                 .findFirst()
                 .orElse(relayed && connector != null ? connector : planned);
     }
 
-    private static String listed(Collection<?> all) {
+    private static String commaSeparated(Collection<?> all) {
         return all.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
     private String routes() {
-        var by = now.plan().cloud().connector();
+        var by = context.plan().cloud().connectorAddresses();
         if (!by.isEmpty()) {
-            return "follows the cloud CNI's route to " + listed(by);
+            return "follows the cloud CNI's route to " + commaSeparated(by);
         }
-        var carrier = carrier();
-        var path = now.paths().get(carrier.name());
+        var nextHop = nextHop();
+        var path = context.paths().get(nextHop.name());
         var worker =
                 path == null || path.ikeIds().isEmpty()
                         ? null
                         : IkeSa.workerOf(path.ikeIds().getLast());
-        return carrier.routes().stream()
-                .map(route -> worker == null ? route : route.by(worker.device()))
+        return nextHop.routes().stream()
+                .map(route -> worker == null ? route : route.withDevice(worker.device()))
                 .filter(route ->
                         there.payload().podCidrs().stream().anyMatch(route.to()::contains)
                                 || route.to().contains(there.payload().fabricAddress()))
@@ -355,51 +379,61 @@ public final class Explainer {
     }
 
     /**
-     * Adds the result of a check on the local host. The check is broken if the diagnosis found that packets are dropped at this step, or if the component has a fault and the peer is not healthy.
+     * Adds the result of a check on the local host. The check is broken if the diagnosis found that
+     * packets are dropped at this step, or if the component has a fault and the peer is not
+     * healthy.
      */
-    private void step(Link link, Step step, String part, Reason well) {
+    private void step(Link link, Step step, String component, Reason healthyReason) {
         var fault = fault();
-        var own = now.faults().get(part);
+        var own = context.faults().get(component);
         if (fault != null && fault.step() == step) {
-            broken(link, fault.words(), well.records(), "");
+            addBroken(link, fault.message(), healthyReason.records(), "");
         } else if (own != null) {
-            add(link, carries() ? State.WEAK : State.BROKEN, own, well.records(), "");
+            add(
+                    link,
+                    isHealthy() ? State.DEGRADED : State.FAILED,
+                    own,
+                    healthyReason.records(),
+                    "");
         } else {
-            holds(link, well.rule(), well.records());
+            addPassed(link, healthyReason.rule(), healthyReason.records());
         }
     }
 
-    private void probes() {
+    private void checkProbes() {
         var health = health();
         if (health == null || health.health() == Health.UNKNOWN) {
-            unknown(Link.PROBES, "no probe has completed recently", List.of());
+            addUnknown(Link.PROBES, "no probe has completed recently", List.of());
             return;
         }
-        boolean never = health.provenAt() == HealthProbeHistory.Proof.NEVER;
-        var since = never ? "" : age(health.provenAt());
-        var fault = detour() == null ? health.fault() : null;
-        var words = fault == null ? "" : fault.words();
+        boolean never = health.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER;
+        var since = never ? "" : age(health.lastReplyAt());
+        var fault = relayFallback() == null ? health.fault() : null;
+        var diagnosis = fault == null ? "" : fault.message();
         switch (health.health()) {
-            case CARRIES, DEGRADED ->
+            case HEALTHY, DEGRADED ->
                     add(
                             Link.PROBES,
-                            fault == null ? State.HOLDS : State.WEAK,
-                            "answered %s ago%s".formatted(since, fault == null ? "" : "; " + words),
+                            fault == null ? State.OK : State.DEGRADED,
+                            "answered %s ago%s"
+                                    .formatted(since, fault == null ? "" : "; " + diagnosis),
                             List.of(),
                             "");
-            case DEAD ->
-                    broken(
+            case DOWN ->
+                    addBroken(
                             Link.PROBES,
-                            never ? "no probe has ever been answered" : "no probe answered for " + since,
+                            never
+                                    ? "no probe has ever been answered"
+                                    : "no probe answered for " + since,
                             List.of(),
-                            fault == null ? Explanation.SOUGHT : words);
+                            fault == null ? Explanation.DIAGNOSIS_PENDING : diagnosis);
             case UNKNOWN -> throw new IllegalStateException("unknown health is handled above");
         }
     }
 
-    private boolean carries() {
+    private boolean isHealthy() {
         var health = health();
-        return health != null && health.health() == Health.CARRIES;
+        return health != null && health.health() == Health.HEALTHY;
     }
 
     private PeerHealth.@Nullable Fault fault() {
@@ -408,42 +442,42 @@ public final class Explainer {
     }
 
     private @Nullable PeerHealth health() {
-        return peer == null ? null : now.health().get(peer.name());
+        return peer == null ? null : context.health().get(peer.name());
     }
 
     private Subject subject() {
-        return Objects.requireNonNull(now.view().nodeAt(there.payload().fabricAddress()));
+        return Objects.requireNonNull(context.view().nodeAt(there.payload().fabricAddress()));
     }
 
     private String age(long since) {
-        long seconds = Math.max(0, now.millis() - since) / 1000;
+        long seconds = Math.max(0, context.millis() - since) / 1000;
         return seconds < 120
                 ? seconds + " s"
                 : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 
-    private static String name(Believed<NodeGrant> grant) {
+    private static String name(Trusted<NodeGrant> grant) {
         return grant.payload().name();
     }
 
-    private static String pods(Believed<NodeGrant> grant) {
+    private static String pods(Trusted<NodeGrant> grant) {
         var cidrs = grant.payload().podCidrs();
-        return cidrs.isEmpty() ? "no pods" : "pods in " + listed(cidrs);
+        return cidrs.isEmpty() ? "no pods" : "pods in " + commaSeparated(cidrs);
     }
 
-    private void holds(Link link, String says, List<String> records) {
-        add(link, State.HOLDS, says, records, "");
+    private void addPassed(Link link, String message, List<String> records) {
+        add(link, State.OK, message, records, "");
     }
 
-    private void unknown(Link link, String says, List<String> records) {
-        add(link, State.UNKNOWN, says, records, "try again in a few seconds");
+    private void addUnknown(Link link, String message, List<String> records) {
+        add(link, State.UNKNOWN, message, records, "try again in a few seconds");
     }
 
-    private void broken(Link link, String says, List<String> records, String fix) {
-        add(link, State.BROKEN, says, records, fix);
+    private void addBroken(Link link, String message, List<String> records, String fix) {
+        add(link, State.FAILED, message, records, fix);
     }
 
-    private void add(Link link, State state, String says, List<String> records, String fix) {
-        links.add(new Reached(link, state, says, records, fix));
+    private void add(Link link, State state, String message, List<String> records, String fix) {
+        links.add(new CheckResult(link, state, message, records, fix));
     }
 }

@@ -13,13 +13,16 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Computes a short digest of the authority's records that affect one node: the fabric settings, the node's grant, its Communities and the grants of their members. Two views give the same digest if they contain the same versions of these records.
+ * Computes a short digest of the authority's records that affect one node: the fabric settings, the
+ * node's grant, its Communities and the grants of their members. Two views give the same digest if
+ * they contain the same versions of these records.
  */
 public final class GrantDigest {
     private GrantDigest() {}
 
     /**
-     * Returns the digest of the settings, grants and Communities that affect the node in the given view, as 16 hex digits.
+     * Returns the digest of the settings, grants and Communities that affect the node in the given
+     * view, as 16 hex digits.
      */
     public static String of(View view, Subject node) {
         var records = new TreeSet<String>();
@@ -42,9 +45,10 @@ public final class GrantDigest {
     }
 
     /**
-     * Returns the digest of all settings, grants and Communities that the node should receive. A node in the cloud receives all of them; for an edge the result equals {@link #of}.
+     * Returns the digest of all settings, grants and Communities that the node should receive. A
+     * node in the cloud receives all of them; for an edge the result equals {@link #of}.
      */
-    public static String told(View view, Subject node) {
+    public static String expectedOn(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null || grant.payload().isEdge()) {
             return of(view, node);
@@ -60,34 +64,36 @@ public final class GrantDigest {
     }
 
     /**
-     * Returns the nodes in the view {@code after} whose {@link #expectedOn} digest is affected by the changes since the view {@code before}.
+     * Returns the nodes in the view {@code after} whose {@link #expectedOn} digest is affected by
+     * the changes since the view {@code before}.
      */
-    public static SortedSet<Subject> concerned(View before, View after) {
+    public static SortedSet<Subject> affectedNodes(View before, View after) {
         var change = after.since(before);
         boolean settings = !Objects.equals(before.settings(), after.settings());
-        boolean any = settings || !change.granted().isEmpty() || !change.communities().isEmpty();
-        var concerned = new TreeSet<Subject>();
+        boolean any =
+                settings || !change.changedGrants().isEmpty() || !change.communities().isEmpty();
+        var affectedNodes = new TreeSet<Subject>();
         if (any) {
             var communities = new HashSet<>(change.communities());
             after.communities()
                     .forEach((name, community) -> {
                         if (!Collections.disjoint(
-                                change.granted(), community.payload().members())) {
+                                change.changedGrants(), community.payload().members())) {
                             communities.add(name);
                         }
                     });
             after.grants()
                     .forEach((node, grant) -> {
                         if (settings
-                                || change.granted().contains(node)
+                                || change.changedGrants().contains(node)
                                 || !grant.payload().isEdge()
                                 || !Collections.disjoint(
                                         communities, grant.payload().communities())) {
-                            concerned.add(node);
+                            affectedNodes.add(node);
                         }
                     });
         }
-        return concerned;
+        return affectedNodes;
     }
 
     private static void addGrant(Set<String> records, View view, Subject node) {

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.Explanation.CheckResult;
 import io.selvedge.explain.Explanation.Link;
-import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -23,77 +23,83 @@ public final class IsolatedPair {
     private IsolatedPair() {}
 
     /**
-     * Returns the failed Community check for two nodes, or empty if traffic between their pods is allowed. The view must contain both grants, as the view of a cloud node does.
+     * Returns the failed Community check for two nodes, or empty if traffic between their pods is
+     * allowed. The view must contain both grants, as the view of a cloud node does.
      */
-    public static Optional<Reached> of(View view, Subject one, Subject other) {
+    public static Optional<CheckResult> of(View view, Subject one, Subject other) {
         var here = grant(view, one).payload();
         var there = grant(view, other).payload();
-        return here.isClosedTo(there)
+        return here.isIsolatedFrom(there)
                         || (here.isEdge()
                                 && there.isEdge()
                                 && Collections.disjoint(here.communities(), there.communities()))
-                ? Optional.of(seen(view, one, other))
+                ? Optional.of(failedCheck(view, one, other))
                 : Optional.empty();
     }
 
-    /**
-     * Builds the failed Community check for two nodes between which no rule allows pod traffic.
-     */
-    static Reached seen(View view, Subject one, Subject other) {
+    /** Builds the failed Community check for two nodes between which no rule allows pod traffic. */
+    static CheckResult failedCheck(View view, Subject one, Subject other) {
         var here = grant(view, one);
         var there = grant(view, other);
-        if (here.payload().isClosedTo(there.payload())) {
+        if (here.payload().isIsolatedFrom(there.payload())) {
             var edge = here.payload().isEdge() ? here : there;
-            return new Reached(
+            return new CheckResult(
                     Link.COMMUNITY,
-                    State.BROKEN,
+                    State.FAILED,
                     edge.payload().name() + " does not allow traffic with pods in the cloud",
                     List.of(edge.record()),
                     "remove the label %s from that Node".formatted(CloudAccess.LABEL));
         }
-        var listed = new TreeSet<String>();
+        var shared = new TreeSet<String>();
         view.communities()
                 .forEach((name, community) -> {
                     if (community.payload().members().containsAll(List.of(one, other))) {
-                        listed.add(name);
+                        shared.add(name);
                     }
                 });
-        var are =
+        var memberships =
                 "%s is in %s and %s is in %s"
                         .formatted(
                                 here.payload().name(),
                                 communities(here),
                                 there.payload().name(),
                                 communities(there));
-        return new Reached(
+        return new CheckResult(
                 Link.COMMUNITY,
-                State.BROKEN,
-                listed.isEmpty()
-                        ? are + ", so traffic between their pods is not allowed"
-                        : ("Community %s lists both nodes, but their grants have not" + " been updated yet: %s")
-                                .formatted(listed, are),
+                State.FAILED,
+                shared.isEmpty()
+                        ? memberships + ", so traffic between their pods is not allowed"
+                        : ("Community %s lists both nodes, but their grants have not"
+                                        + " been updated yet: %s")
+                                .formatted(shared, memberships),
                 List.of(here.record(), there.record()),
-                listed.isEmpty()
+                shared.isEmpty()
                         ? fix(one.cluster(), here.payload(), there.payload())
-                        : "check that the authority is running and that this node can" + " reach a cloud node");
+                        : "check that the authority is running and that this node can"
+                                + " reach a cloud node");
     }
 
     private static String fix(String cluster, NodeGrant here, NodeGrant there) {
         boolean alone = here.communities().isEmpty();
-        var with = alone ? there : here;
-        var joins = alone ? here : there;
-        return with.communities().isEmpty()
-                ? ("put both nodes in the same Community: write a Community manifest" + " with the members %s.%s and %1$s.%s, then run 'selvedge apply' (or" + " 'kubectl apply' if the manifests are stored in Kubernetes)")
+        var member = alone ? there : here;
+        var joining = alone ? here : there;
+        return member.communities().isEmpty()
+                ? ("put both nodes in the same Community: write a Community manifest"
+                                + " with the members %s.%s and %1$s.%s, then run 'selvedge apply' (or"
+                                + " 'kubectl apply' if the manifests are stored in Kubernetes)")
                         .formatted(cluster, here.name(), there.name())
-                : ("put both nodes in the same Community: run 'selvedge get community" + " %1$s -o yaml > new.yaml', add %2$s.%3$s to the members, then run" + " 'selvedge apply -f new.yaml' (or use 'kubectl edit community" + " %1$s' if it is stored in Kubernetes)")
-                        .formatted(with.communities().first(), cluster, joins.name());
+                : ("put both nodes in the same Community: run 'selvedge get community"
+                                + " %1$s -o yaml > new.yaml', add %2$s.%3$s to the members, then run"
+                                + " 'selvedge apply -f new.yaml' (or use 'kubectl edit community"
+                                + " %1$s' if it is stored in Kubernetes)")
+                        .formatted(member.communities().first(), cluster, joining.name());
     }
 
-    private static Believed<NodeGrant> grant(View view, Subject node) {
+    private static Trusted<NodeGrant> grant(View view, Subject node) {
         return Objects.requireNonNull(view.grant(node));
     }
 
-    private static String communities(Believed<NodeGrant> grant) {
+    private static String communities(Trusted<NodeGrant> grant) {
         var names = grant.payload().communities();
         return names.isEmpty() ? "no Community" : String.join(", ", names);
     }

@@ -14,30 +14,28 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Creates and reads files that only their owner may open, such as keys, passwords and journals.
- */
+/** Creates and reads files that only their owner may open, such as keys, passwords and journals. */
 public final class SecretFile {
-    /**
-     * The size limit for a key or password file, in bytes.
-     */
-    public static final int KEY_MAX = 64 * 1024;
+    /** The size limit for a key or password file, in bytes. */
+    public static final int MAX_KEY_BYTES = 64 * 1024;
 
-    private static final Set<PosixFilePermission> OTHERS =
+    private static final Set<PosixFilePermission> GROUP_AND_OTHER =
             PosixFilePermissions.fromString("---rwxrwx");
-    private static final int ROOT = 0;
+    private static final int ROOT_UID = 0;
 
     /**
-     * The process status file. Its {@code Uid:} line lists the real user ID, then the effective one.
+     * The process status file. Its {@code Uid:} line lists the real user ID, then the effective
+     * one.
      */
-    private static final Path STATUS = Path.of("/proc/self/status");
+    private static final Path PROC_STATUS = Path.of("/proc/self/status");
 
-    private static final Pattern EFFECTIVE = Pattern.compile("Uid:\\s+\\d+\\s+(\\d+).*");
+    private static final Pattern EFFECTIVE_UID = Pattern.compile("Uid:\\s+\\d+\\s+(\\d+).*");
 
     private SecretFile() {}
 
     /**
-     * Creates a file with mode 0600 and opens it for writing. An existing file is deleted first, and symbolic links are not followed.
+     * Creates a file with mode 0600 and opens it for writing. An existing file is deleted first,
+     * and symbolic links are not followed.
      */
     public static FileChannel create(Path file) throws IOException {
         Files.deleteIfExists(file);
@@ -47,82 +45,87 @@ public final class SecretFile {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-    /**
-     * Reads a key or password from a private file and strips the surrounding whitespace.
-     */
+    /** Reads a key or password from a private file and strips the surrounding whitespace. */
     public static String text(Path file) throws IOException {
-        return text(file, KEY_MAX).strip();
+        return text(file, MAX_KEY_BYTES).strip();
     }
 
-    public static String text(Path file, int longest) throws IOException {
+    public static String text(Path file, int maxBytes) throws IOException {
         requirePrivate(file);
-        return BoundedFile.text(file, longest);
+        return BoundedFile.text(file, maxBytes);
     }
 
     /**
      * Reads a whole secret file.
+     *
      * @throws IOException if other users can open the file or it is larger than {@code maxBytes}
      */
-    public static byte[] read(Path file, int longest) throws IOException {
+    public static byte[] read(Path file, int maxBytes) throws IOException {
         requirePrivate(file);
-        return BoundedFile.read(file, longest);
+        return BoundedFile.read(file, maxBytes);
     }
 
     /**
-     * Removes group and other permissions from a file or directory that Selvedge created. Earlier versions left some of these open, and the operator should not have to fix them before a node can start.
+     * Removes group and other permissions from a file or directory that Selvedge created. Earlier
+     * versions left some of these open, and the operator should not have to fix them before a node
+     * can start.
      */
-    public static Path reclaim(Path own) throws IOException {
-        if (!Files.isSymbolicLink(own) && Files.getPosixFilePermissions(own).removeAll(OTHERS)) {
+    public static Path makePrivate(Path path) throws IOException {
+        if (!Files.isSymbolicLink(path)
+                && Files.getPosixFilePermissions(path).removeAll(GROUP_AND_OTHER)) {
             Files.setPosixFilePermissions(
-                    own,
+                    path,
                     PosixFilePermissions.fromString(
-                            Files.isDirectory(own) ? "rwx------" : "rw-------"));
+                            Files.isDirectory(path) ? "rwx------" : "rw-------"));
         }
-        return own;
+        return path;
     }
 
     /**
-     * Checks that a file or directory belongs to the current user or root and has no group or other permissions. Special files such as pipes are not checked.
+     * Checks that a file or directory belongs to the current user or root and has no group or other
+     * permissions. Special files such as pipes are not checked.
+     *
      * @throws IOException if another user can open the path
      */
     public static void requirePrivate(Path path) throws IOException {
-        requirePrivate(path, self());
+        requirePrivate(path, effectiveUid());
     }
 
-    /**
-     * Same as {@link #requirePrivate(Path)}, for a process with the given user ID.
-     */
-    static void requirePrivate(Path path, int self) throws IOException {
-        boolean folder = Files.isDirectory(path);
-        if (!folder && !Files.isRegularFile(path)) {
+    /** Same as {@link #requirePrivate(Path)}, for a process with the given user ID. */
+    static void requirePrivate(Path path, int effectiveUid) throws IOException {
+        boolean directory = Files.isDirectory(path);
+        if (!directory && !Files.isRegularFile(path)) {
             return;
         }
         if (Files.getAttribute(path, "unix:uid") instanceof Integer owner
-                && owner != self
-                && owner != ROOT) {
+                && owner != effectiveUid
+                && owner != ROOT_UID) {
             throw new IOException(
                     "%s is owned by user %s, who can read and modify it; run: chown %s %s"
                             .formatted(
                                     path,
                                     Files.getOwner(path).getName(),
-                                    Integer.toUnsignedString(self),
+                                    Integer.toUnsignedString(effectiveUid),
                                     path));
         }
-        var open = EnumSet.copyOf(OTHERS);
+        var open = EnumSet.copyOf(GROUP_AND_OTHER);
         open.retainAll(Files.getPosixFilePermissions(path));
         if (!open.isEmpty()) {
             throw new IOException(
-                    "%s is accessible to other users; run: chmod %s %s".formatted(path, folder ? 700 : 600, path));
+                    "%s is accessible to other users; run: chmod %s %s"
+                            .formatted(path, directory ? 700 : 600, path));
         }
     }
 
-    private static int self() throws IOException {
-        return BoundedFile.text(STATUS, KEY_MAX)
+    private static int effectiveUid() throws IOException {
+        return BoundedFile.text(PROC_STATUS, MAX_KEY_BYTES)
                 .lines()
-                .map(EFFECTIVE::matcher)
+                .map(EFFECTIVE_UID::matcher)
                 .filter(Matcher::matches)
                 .mapToInt(line -> Integer.parseUnsignedInt(line.group(1)))
                 .findFirst()
-                .orElseThrow(() -> new IOException("cannot find the user ID of this process in " + STATUS));
+                .orElseThrow(() ->
+                        new IOException(
+                                "cannot find the user ID of this process in " + PROC_STATUS));
     }
 }

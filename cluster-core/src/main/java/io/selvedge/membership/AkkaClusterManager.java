@@ -33,46 +33,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the actor system {@code selvedge} and joins it to the Akka cluster. Restarts the actor system when it terminates, is downed, or remains in a cluster that the cloud nodes have left. Never exits the JVM.
- * <p>Thread-safe; no method blocks. A dedicated thread does all the work, and other threads read only {@link #running}.
+ * Starts the actor system {@code selvedge} and joins it to the Akka cluster. Restarts the actor
+ * system when it terminates, is downed, or remains in a cluster that the cloud nodes have left.
+ * Never exits the JVM.
+ *
+ * <p>Thread-safe; no method blocks. A dedicated thread does all the work, and other threads read
+ * only {@link #running}.
  */
 public final class AkkaClusterManager implements AutoCloseable {
     /**
-     * The name of the actor system. It is part of every Akka address and must be the same on all nodes.
+     * The name of the actor system. It is part of every Akka address and must be the same on all
+     * nodes.
      */
     public static final String SYSTEM = "selvedge";
 
     private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterManager.class);
 
     /**
-     * The time after which a terminating actor system is considered stuck. Artery needs about one second to flush its messages.
+     * The time after which a terminating actor system is considered stuck. Artery needs about one
+     * second to flush its messages.
      */
-    private static final Duration TERMINATION_MAX = Duration.ofSeconds(4);
+    private static final Duration TERMINATION_TIMEOUT = Duration.ofSeconds(4);
 
     /**
-     * The interval between a cloud node's attempts to join the cluster. It is longer than Akka needs to join or to detect that no seed node responds.
+     * The interval between a cloud node's attempts to join the cluster. It is longer than Akka
+     * needs to join or to detect that no seed node responds.
      */
-    private static final Duration ASK_AGAIN = Duration.ofSeconds(8);
+    private static final Duration JOIN_RETRY_INTERVAL = Duration.ofSeconds(8);
 
     /**
-     * The Akka gossip interval while members are joining or leaving. Akka's own interval is long and gossip targets are random, but entities must wait until all members have seen the change.
+     * The Akka gossip interval while members are joining or leaving. Akka's own interval is long
+     * and gossip targets are random, but entities must wait until all members have seen the change.
      */
-    private static final Duration HURRY = Duration.ofMillis(200);
+    private static final Duration FAST_GOSSIP_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The longest time for which gossip stays accelerated after a membership change. The limit is needed because an unresponsive member prevents convergence.
+     * The longest time for which gossip stays accelerated after a membership change. The limit is
+     * needed because an unresponsive member prevents convergence.
      */
-    private static final Duration HURRY_MAX = Duration.ofSeconds(10);
+    private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
     private final ClusterSettings settings;
     private final ClusterTimings timings;
-    private final ReachableNodes inReach;
-    private final ClusterComponent tenant;
+    private final ReachableNodes reachableNodes;
+    private final ClusterComponent component;
     private final Config config;
-    private final SilentNodes silentNodes = new SilentNodes();
+    private final UnresponsiveNodes unresponsiveNodes = new UnresponsiveNodes();
 
     /**
-     * The manager's thread. It has the lowest priority, which all Akka threads inherit, so that packet forwarding gets the CPU first.
+     * The manager's thread. It has the lowest priority, which all Akka threads inherit, so that
+     * packet forwarding gets the CPU first.
      */
     @SuppressWarnings("ThreadPriorityCheck") // affects only the CPU share, not correctness
     private final ScheduledExecutorService thread =
@@ -83,55 +93,60 @@ public final class AkkaClusterManager implements AutoCloseable {
                             .name("cluster-plane")
                             .factory());
 
-    private final Mailboxes mailboxes =
-            new Mailboxes(actor -> onThread(() -> restart("the mailbox of " + actor + " is full")));
+    private final MailboxMonitor mailboxes =
+            new MailboxMonitor(
+                    actor -> onThread(() -> restart("the mailbox of " + actor + " is full")));
 
     private volatile @Nullable RunningSystem running;
     private volatile boolean closed;
-    private @Nullable Seeds seeds;
+    private @Nullable SeedNodes seeds;
     private Backoff backoff;
-    private long wellNanos;
-    private long askedNanos;
-    private @Nullable CurrentClusterState seen;
+    private long lastHealthyNanos;
+    private long lastJoinNanos;
+    private @Nullable CurrentClusterState lastClusterState;
     private long changedNanos;
-    private boolean hurrying;
-    private RejoinNotifier summons = new RejoinNotifier();
+    private boolean fastGossip;
+    private RejoinNotifier rejoinNotifier = new RejoinNotifier();
 
     private AkkaClusterManager(
             ClusterSettings settings,
             ClusterTimings timings,
-            ReachableNodes inReach,
-            ClusterComponent tenant) {
+            ReachableNodes reachableNodes,
+            ClusterComponent component) {
         this.settings = settings;
         this.timings = timings;
-        this.inReach = inReach;
-        this.tenant = tenant;
-        this.config = ClusterConfig.render(settings, tenant);
+        this.reachableNodes = reachableNodes;
+        this.component = component;
+        this.config = ClusterConfig.render(settings, component);
         this.backoff = timings.restart();
     }
 
     /**
-     * Starts the actor system asynchronously. The node does not join a cluster before the first call to {@link #update}.
+     * Starts the actor system asynchronously. The node does not join a cluster before the first
+     * call to {@link #update}.
      */
     public static AkkaClusterManager start(
             ClusterSettings settings,
             ClusterTimings timings,
-            ReachableNodes inReach,
-            ClusterComponent tenant) {
-        var plane = new AkkaClusterManager(settings, timings, inReach, tenant);
+            ReachableNodes reachableNodes,
+            ClusterComponent component) {
+        var manager = new AkkaClusterManager(settings, timings, reachableNodes, component);
         long poll = timings.pollInterval().toNanos();
-        plane.thread.execute(plane::startSystem);
-        var _ = plane.thread.scheduleWithFixedDelay(plane::poll, poll, poll, TimeUnit.NANOSECONDS);
-        return plane;
+        manager.thread.execute(manager::startSystem);
+        var _ =
+                manager.thread.scheduleWithFixedDelay(
+                        manager::poll, poll, poll, TimeUnit.NANOSECONDS);
+        return manager;
     }
 
     /**
      * Updates the seed nodes through which this node joins the Akka cluster.
+     *
      * @param cloud the fabric addresses of all cloud nodes, according to the current records
      */
     public void update(List<IpAddress> cloud) {
-        mailboxes.joins().exempt(cloud);
-        var latest = new Seeds(cloud);
+        mailboxes.joinLimiter().exempt(cloud);
+        var latest = new SeedNodes(cloud);
         onThread(() -> {
             if (!latest.equals(seeds)) {
                 seeds = latest;
@@ -141,73 +156,79 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     /**
-     * Returns the Akka cluster members as this node currently sees them, or an empty list if the node has not joined a cluster.
+     * Returns the Akka cluster members as this node currently sees them, or an empty list if the
+     * node has not joined a cluster.
      */
     public List<ClusterMember> members() {
         var current = running;
         return current == null ? List.of() : ClusterMember.seenBy(current.system());
     }
 
-    /**
-     * Returns the mailbox counters, which are shared across restarts of the actor system.
-     */
-    public Mailboxes mailboxes() {
+    /** Returns the mailbox counters, which are shared across restarts of the actor system. */
+    public MailboxMonitor mailboxes() {
         return mailboxes;
     }
 
-    /**
-     * Returns how long the current actor system has been running, or zero if none is running.
-     */
+    /** Returns how long the current actor system has been running, or zero if none is running. */
     public Duration uptime() {
         var current = running;
         return current == null ? Duration.ZERO : current.age();
     }
 
     /**
-     * Sends a query to the {@link RemoteQueryService} of another node. That node may be unreachable or may ignore the query.
+     * Sends a query to the {@link RemoteQueryService} of another node. That node may be unreachable
+     * or may ignore the query.
+     *
      * @param node the fabric address of the node to query
-     * @return the reply; fails on timeout, or with an {@link IllegalStateException} if the local actor system is not running or the two nodes use different CAs
+     * @return the reply; fails on timeout, or with an {@link IllegalStateException} if the local
+     *     actor system is not running or the two nodes use different CAs
      */
-    public CompletionStage<String> ask(IpAddress node, String line, Duration patience) {
+    public CompletionStage<String> query(IpAddress node, String line, Duration timeout) {
         var current = running;
         if (current == null) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("this node has not joined the Akka cluster yet because its" + " actor system is starting"));
+                    new IllegalStateException(
+                            "this node has not joined the Akka cluster yet because its"
+                                    + " actor system is starting"));
         }
-        var answers = address(node) + "/user/" + RemoteQueryService.NAME;
-        var door = new InetSocketAddress(node.toInetAddress(), settings.port());
+        var servicePath = address(node) + "/user/" + RemoteQueryService.ACTOR_NAME;
+        var endpoint = new InetSocketAddress(node.toInetAddress(), settings.port());
         // The typed ask sets no sender in the envelope, and only that sender is authenticated.
-        var asked =
+        var reply =
                 Patterns.ask(
-                        current.system().classicSystem().actorSelection(answers), line, patience);
-        return silentNodes
-                .await(door, asked.toCompletableFuture())
+                        current.system().classicSystem().actorSelection(servicePath),
+                        line,
+                        timeout);
+        return unresponsiveNodes
+                .await(endpoint, reply.toCompletableFuture())
                 // Akka's own timeout never fires if the actor system terminates in the meantime.
-                .orTimeout(patience.toMillis() * 2, TimeUnit.MILLISECONDS)
+                .orTimeout(timeout.toMillis() * 2, TimeUnit.MILLISECONDS)
                 .thenApply(String.class::cast)
                 .exceptionallyComposeAsync(
-                        silent -> CompletableFuture.failedFuture(known(door, silent)),
-                        look -> Thread.ofVirtual().name("ca-mismatch-check").start(look));
+                        failure ->
+                                CompletableFuture.failedFuture(explainFailure(endpoint, failure)),
+                        task -> Thread.ofVirtual().name("ca-mismatch-check").start(task));
     }
 
-    private Throwable known(InetSocketAddress door, Throwable silent) {
-        return new CaMismatchDetector(settings.stores()).answersAt(door)
+    private Throwable explainFailure(InetSocketAddress endpoint, Throwable failure) {
+        return new CaMismatchDetector(settings.stores()).hasMismatch(endpoint)
                 ? new IllegalStateException(
-                        "the remote node's certificate was issued by a different CA" + " than this node's; see 'The CA is lost' in" + " docs/authority-backup.md",
-                        silent)
-                : silent;
+                        "the remote node's certificate was issued by a different CA"
+                                + " than this node's; see 'The CA is lost' in"
+                                + " docs/authority-backup.md",
+                        failure)
+                : failure;
     }
 
     /**
-     * Terminates the current actor system to simulate a crash. The manager then restarts the actor system.
+     * Terminates the current actor system to simulate a crash. The manager then restarts the actor
+     * system.
      */
     public void kill() {
         onThread(() -> restart("termination was requested"));
     }
 
-    /**
-     * Stops the actor system permanently, without waiting for it to terminate.
-     */
+    /** Stops the actor system permanently, without waiting for it to terminate. */
     @Override
     public void close() {
         onThread(() -> {
@@ -247,25 +268,29 @@ public final class AkkaClusterManager implements AutoCloseable {
             var current = new RunningSystem(system, Cluster.get(system), System.nanoTime());
             // Akka creates the manager on first use, which would fail while the system terminates.
             var _ = current.cluster().manager();
-            wellNanos = System.nanoTime();
+            lastHealthyNanos = System.nanoTime();
             running = current;
-            summons = new RejoinNotifier();
-            system.classicSystem().registerOnTermination(() -> onThread(() -> ended(current)));
+            rejoinNotifier = new RejoinNotifier();
+            system.classicSystem()
+                    .registerOnTermination(() -> onThread(() -> onTerminated(current)));
             CoordinatedShutdown.get(system)
                     .addTask(
                             CoordinatedShutdown.PhaseActorSystemTerminate(),
                             "release",
                             () -> {
-                                onThread(() -> releaseLater(current));
+                                onThread(() -> forceStopLater(current));
                                 return CompletableFuture.completedFuture(Done.getInstance());
                             });
             join();
             // Queued so that a pending seed update runs first: both the join and the component's
             // startup are slow.
-            onThread(() -> moveIn(current));
+            onThread(() -> startComponent(current));
         } catch (RuntimeException failed) {
             // Retry on any startup failure, such as a port in use or missing key stores.
-            LOG.warn("failed to start the Akka actor system on {}", settings.fabricAddress(), failed);
+            LOG.warn(
+                    "failed to start the Akka actor system on {}",
+                    settings.fabricAddress(),
+                    failed);
             startLater();
         }
     }
@@ -273,31 +298,31 @@ public final class AkkaClusterManager implements AutoCloseable {
     private Behavior<Void> guardian() {
         return Behaviors.setup(context -> {
             if (!settings.isCloud()) {
-                RejoinNotifier.hear(context, by -> onThread(() -> follow(by)));
+                RejoinNotifier.listen(context, sender -> onThread(() -> onRejoinRequest(sender)));
             }
-            tenant.spawn(context);
+            component.spawn(context);
             return Behaviors.empty();
         });
     }
 
-    private void moveIn(RunningSystem current) {
+    private void startComponent(RunningSystem current) {
         if (!current.equals(running)) {
             return;
         }
         try {
-            tenant.moveIn(current.system());
+            component.moveIn(current.system());
         } catch (RuntimeException failed) {
             LOG.warn("failed to start the cluster component; restarting the actor system", failed);
             terminate();
         }
     }
 
-    private void ended(RunningSystem ended) {
-        if (ended.equals(running)) {
+    private void onTerminated(RunningSystem terminated) {
+        if (terminated.equals(running)) {
             running = null;
             if (closed) {
                 thread.shutdown();
-            } else if (ended.age().compareTo(backoff.max()) > 0) {
+            } else if (terminated.age().compareTo(backoff.max()) > 0) {
                 backoff = backoff.reset();
             }
             startLater();
@@ -317,8 +342,9 @@ public final class AkkaClusterManager implements AutoCloseable {
         if (current == null || seeds == null || current.isMember()) {
             return;
         }
-        askedNanos = System.nanoTime();
-        var order = seeds.orderFor(settings.fabricAddress(), settings.isCloud(), tenant.mayForm());
+        lastJoinNanos = System.nanoTime();
+        var order =
+                seeds.orderFor(settings.fabricAddress(), settings.isCloud(), component.mayForm());
         if (!order.isEmpty()) {
             var addresses = order.stream().map(this::address).toList();
             current.cluster().manager().tell(new JoinSeedNodes(addresses));
@@ -334,58 +360,63 @@ public final class AkkaClusterManager implements AutoCloseable {
         if (current == null) {
             return;
         }
-        if (!hurrying) {
-            hurry();
+        if (!fastGossip) {
+            accelerateGossip();
         }
         if (settings.isCloud()) {
-            gather(current);
-        } else if (!lostTheCloud(current)) {
-            wellNanos = System.nanoTime();
-        } else if (System.nanoTime() - wellNanos > timings.rejoinAfter().toNanos()) {
-            wellNanos = System.nanoTime();
+            pollAsCloudNode(current);
+        } else if (!isSplitFromCloud(current)) {
+            lastHealthyNanos = System.nanoTime();
+        } else if (System.nanoTime() - lastHealthyNanos > timings.rejoinAfter().toNanos()) {
+            lastHealthyNanos = System.nanoTime();
             restart("a cloud node is reachable but is no longer a member of this node's cluster");
         }
     }
 
-    private void gather(RunningSystem current) {
+    private void pollAsCloudNode(RunningSystem current) {
         // Retry periodically, because the result of mayForm() changes over time.
-        if (System.nanoTime() - askedNanos > ASK_AGAIN.toNanos()) {
+        if (System.nanoTime() - lastJoinNanos > JOIN_RETRY_INTERVAL.toNanos()) {
             join();
         }
-        summons.due(current.absent(inReach.edges()), System.nanoTime())
+        rejoinNotifier
+                .due(current.nonMembers(reachableNodes.edges()), System.nanoTime())
                 .forEach(edge -> RejoinNotifier.send(current, address(edge)));
     }
 
-    private void hurry() {
-        hurrying = false;
+    private void accelerateGossip() {
+        fastGossip = false;
         var current = running;
         if (current == null) {
             return;
         }
         var state = current.cluster().state();
-        if (!state.equals(seen)) {
-            seen = state;
+        if (!state.equals(lastClusterState)) {
+            lastClusterState = state;
             changedNanos = System.nanoTime();
         }
         if ((settings.isCloud() || !current.isUp())
-                && current.isInFlux()
-                && System.nanoTime() - changedNanos < HURRY_MAX.toNanos()) {
-            current.hurry();
-            hurrying = true;
-            var _ = thread.schedule(this::hurry, HURRY.toNanos(), TimeUnit.NANOSECONDS);
+                && current.isConverging()
+                && System.nanoTime() - changedNanos < FAST_GOSSIP_DURATION.toNanos()) {
+            current.gossipNow();
+            fastGossip = true;
+            var _ =
+                    thread.schedule(
+                            this::accelerateGossip,
+                            FAST_GOSSIP_INTERVAL.toNanos(),
+                            TimeUnit.NANOSECONDS);
         }
     }
 
-    private void follow(UniqueAddress by) {
+    private void onRejoinRequest(UniqueAddress sender) {
         var current = running;
-        if (current != null && current.isMember() && !current.knows(by)) {
+        if (current != null && current.isMember() && !current.hasMember(sender)) {
             backoff = backoff.reset();
             restart("the cloud nodes have formed a new cluster");
         }
     }
 
-    private boolean lostTheCloud(RunningSystem current) {
-        return current.isMember() && !current.reachesCloudMember() && inReach.cloud();
+    private boolean isSplitFromCloud(RunningSystem current) {
+        return current.isMember() && !current.reachesCloudMember() && reachableNodes.cloud();
     }
 
     private void restart(String cause) {
@@ -397,27 +428,32 @@ public final class AkkaClusterManager implements AutoCloseable {
         var current = running;
         if (current != null) {
             current.system().terminate();
-            releaseLater(current);
+            forceStopLater(current);
         }
     }
 
-    private void releaseLater(RunningSystem ending) {
+    private void forceStopLater(RunningSystem terminating) {
         var _ =
                 thread.schedule(
-                        () -> release(ending), TERMINATION_MAX.toNanos(), TimeUnit.NANOSECONDS);
+                        () -> forceStop(terminating),
+                        TERMINATION_TIMEOUT.toNanos(),
+                        TimeUnit.NANOSECONDS);
     }
 
     /**
-     * Forces a stuck actor system to terminate. Artery waits for all its streams to complete, and occasionally a stream never does, which would leave the port bound forever. Sending {@code Done} to the remoting terminator makes the shutdown continue.
+     * Forces a stuck actor system to terminate. Artery waits for all its streams to complete, and
+     * occasionally a stream never does, which would leave the port bound forever. Sending {@code
+     * Done} to the remoting terminator makes the shutdown continue.
      */
-    private void release(RunningSystem ending) {
-        if (ending.equals(running)) {
+    private void forceStop(RunningSystem terminating) {
+        if (terminating.equals(running)) {
             LOG.warn("the Akka actor system did not terminate in time; forcing remoting to stop");
-            ending.system()
+            terminating
+                    .system()
                     .classicSystem()
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
-            releaseLater(ending); // On a busy host the terminator may not be waiting yet.
+            forceStopLater(terminating); // On a busy host the terminator may not be waiting yet.
         }
     }
 }

@@ -10,9 +10,7 @@ import io.selvedge.model.IpAddress;
 public final class AkkaHost {
     private AkkaHost() {}
 
-    /**
-     * Formats an address as a URI host. An IPv6 address is enclosed in brackets (RFC 3986).
-     */
+    /** Formats an address as a URI host. An IPv6 address is enclosed in brackets (RFC 3986). */
     public static String of(IpAddress node) {
         return node.isV6() ? "[" + node + "]" : node.toString();
     }

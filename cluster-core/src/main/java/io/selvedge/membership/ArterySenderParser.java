@@ -14,7 +14,8 @@ import java.util.Objects;
 import javax.net.ssl.SSLException;
 
 /**
- * Extracts the claimed sender of each message from the byte stream of one Akka Artery connection. The stream consists of a preamble followed by length-prefixed frames. Not thread-safe.
+ * Extracts the claimed sender of each message from the byte stream of one Akka Artery connection.
+ * The stream consists of a preamble followed by length-prefixed frames. Not thread-safe.
  */
 final class ArterySenderParser {
     private static final int PREAMBLE_SIZE = 5;
@@ -25,47 +26,49 @@ final class ArterySenderParser {
         FRAME
     }
 
-    private final int frameMax;
+    private final int maxFrameSize;
     private Part part = Part.PREAMBLE;
-    private ByteBuffer begun = ByteBuffer.allocate(PREAMBLE_SIZE);
+    private ByteBuffer pending = ByteBuffer.allocate(PREAMBLE_SIZE);
 
-    ArterySenderParser(int frameMax) {
-        this.frameMax = frameMax;
+    ArterySenderParser(int maxFrameSize) {
+        this.maxFrameSize = maxFrameSize;
     }
 
     /**
      * Consumes the bytes and returns the sender hosts of the frames that they complete.
+     *
      * @throws SSLException if the bytes are not a valid Artery stream
      */
     List<String> read(ByteBuffer bytes) throws SSLException {
         var hosts = new ArrayList<String>();
         while (bytes.hasRemaining()) {
-            int taken = Math.min(bytes.remaining(), begun.remaining());
-            begun.put(bytes.slice(bytes.position(), taken));
+            int taken = Math.min(bytes.remaining(), pending.remaining());
+            pending.put(bytes.slice(bytes.position(), taken));
             bytes.position(bytes.position() + taken);
-            if (!begun.hasRemaining()) {
-                complete(begun.flip().order(ByteOrder.LITTLE_ENDIAN), hosts);
+            if (!pending.hasRemaining()) {
+                complete(pending.flip().order(ByteOrder.LITTLE_ENDIAN), hosts);
             }
         }
         return hosts;
     }
 
-    private void complete(ByteBuffer whole, List<String> hosts) throws SSLException {
+    private void complete(ByteBuffer buffer, List<String> hosts) throws SSLException {
         if (part == Part.FRAME) {
-            sender(whole, hosts);
+            addSender(buffer, hosts);
         }
-        int next = part == Part.LENGTH ? whole.getInt() : Integer.BYTES;
-        if (next < 1 || next > frameMax) {
+        int next = part == Part.LENGTH ? buffer.getInt() : Integer.BYTES;
+        if (next < 1 || next > maxFrameSize) {
             throw new SSLException("invalid Artery frame length: " + next + " bytes");
         }
         part = part == Part.LENGTH ? Part.FRAME : Part.LENGTH;
-        begun = ByteBuffer.allocate(next);
+        pending = ByteBuffer.allocate(next);
     }
 
     /**
-     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so that Artery later sees the same sender.
+     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so
+     * that Artery later sees the same sender.
      */
-    private static void sender(ByteBuffer frame, List<String> hosts) throws SSLException {
+    private static void addSender(ByteBuffer frame, List<String> hosts) throws SSLException {
         try {
             var header = HeaderBuilder.in(NoInboundCompressions$.MODULE$);
             new EnvelopeBuffer(frame).parseHeader(header);

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
- * Provides TLS engines for Akka Artery and prevents sender spoofing. The sender of each message must match the peer's certificate, unless the peer is a cloud node, which forwards messages from other nodes. Certificates come from {@link CurrentTls}. Akka instantiates this class by name.
+ * Provides TLS engines for Akka Artery and prevents sender spoofing. The sender of each message
+ * must match the peer's certificate, unless the peer is a cloud node, which forwards messages from
+ * other nodes. Certificates come from {@link ReloadingTlsContext}. Akka instantiates this class by
+ * name.
  */
 public final class ArteryTls implements SSLEngineProvider {
     private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
@@ -31,23 +34,23 @@ public final class ArteryTls implements SSLEngineProvider {
      */
     private static final int IP_ADDRESS = 7;
 
-    private final CurrentTls tls;
-    private final int frameMax;
-    private final Predicate<String> forwards;
+    private final ReloadingTlsContext tls;
+    private final int maxFrameSize;
+    private final Predicate<String> mayForward;
 
     public ArteryTls(ActorSystem system) {
-        frameMax =
+        maxFrameSize =
                 system.settings()
                         .config()
                         .getBytes("akka.remote.artery.advanced.maximum-frame-size")
                         .intValue();
-        var mailboxes = system.settings().setup().get(Mailboxes.class);
-        forwards = host -> mailboxes.isPresent() && mailboxes.get().joins().isCloud(host);
+        var mailboxes = system.settings().setup().get(MailboxMonitor.class);
+        mayForward = host -> mailboxes.isPresent() && mailboxes.get().joinLimiter().isCloud(host);
         var config =
                 system.settings().config().getConfig("akka.remote.artery.ssl.config-ssl-engine");
         try {
             tls =
-                    new CurrentTls(
+                    new ReloadingTlsContext(
                             new TlsStores(
                                     Path.of(config.getString("key-store")),
                                     Path.of(config.getString("trust-store")),
@@ -60,17 +63,22 @@ public final class ArteryTls implements SSLEngineProvider {
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
         var engine = TlsContexts.server(tls.get());
-        var senders = new ArterySenderParser(frameMax);
+        var senders = new ArterySenderParser(maxFrameSize);
         return new InspectingSslEngine(
                 engine,
                 plain -> {
                     for (var claimed : senders.read(plain)) {
-                        var proven = peer(engine.getSession());
-                        if (!claimed.equals(proven) && !forwards.test(proven)) {
+                        var authenticated = peer(engine.getSession());
+                        if (!claimed.equals(authenticated) && !mayForward.test(authenticated)) {
                             LOG.warn(
-                                    "closing the Akka connection from {}, which sent a" + " message with a forged sender; if this continues," + " revoke the node with 'selvedge revoke'",
-                                    proven);
-                            throw new SSLException("node " + proven + " sent a message whose sender does not match its certificate");
+                                    "closing the Akka connection from {}, which sent a"
+                                            + " message with a forged sender; if this continues,"
+                                            + " revoke the node with 'selvedge revoke'",
+                                    authenticated);
+                            throw new SSLException(
+                                    "node "
+                                            + authenticated
+                                            + " sent a message whose sender does not match its certificate");
                         }
                     }
                 });
@@ -86,7 +94,8 @@ public final class ArteryTls implements SSLEngineProvider {
                     .filter(name -> name.getFirst().equals(IP_ADDRESS))
                     .map(name -> AkkaHost.of(IpAddress.parse(name.get(1).toString())))
                     .findFirst()
-                    .orElseThrow(() -> new SSLException("the peer's certificate contains no fabric address"));
+                    .orElseThrow(() ->
+                            new SSLException("the peer's certificate contains no fabric address"));
         } catch (CertificateParsingException unreadable) {
             throw new SSLException(unreadable);
         }
@@ -97,9 +106,7 @@ public final class ArteryTls implements SSLEngineProvider {
         return TlsContexts.client(tls.get(), host, port);
     }
 
-    /**
-     * Accepts every session, because the TLS handshake has already verified the peer.
-     */
+    /** Accepts every session, because the TLS handshake has already verified the peer. */
     @Override
     public Option<Throwable> verifyClientSession(String host, SSLSession session) {
         return Option.empty();

@@ -14,27 +14,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects whether a node fails to reply because its certificate was issued by a different CA than this node's.
+ * Detects whether a node fails to reply because its certificate was issued by a different CA than
+ * this node's.
  */
 record CaMismatchDetector(TlsStores stores) {
     private static final Logger LOG = LoggerFactory.getLogger(CaMismatchDetector.class);
-    private static final int PATIENCE_MILLIS = 1_000;
+    private static final int TIMEOUT_MILLIS = 1_000;
 
     /**
-     * Attempts a TLS handshake with the node and returns whether its certificate is untrusted. Returns false if the node does not respond in time.
+     * Attempts a TLS handshake with the node and returns whether its certificate is untrusted.
+     * Returns false if the node does not respond in time.
      */
-    boolean answersAt(InetSocketAddress node) {
+    boolean hasMismatch(InetSocketAddress node) {
         try (var socket = new Socket()) {
-            socket.connect(node, PATIENCE_MILLIS);
-            var late = CompletableFuture.delayedExecutor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
-            late.execute(() -> close(socket));
+            socket.connect(node, TIMEOUT_MILLIS);
+            var afterTimeout =
+                    CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            afterTimeout.execute(() -> close(socket));
             var factory = TlsContexts.of(stores).getSocketFactory();
             var host = node.getAddress().getHostAddress();
             ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
             return false;
-        } catch (SSLHandshakeException refused) {
-            return refused.getCause() instanceof CertificateException;
-        } catch (IOException silent) {
+        } catch (SSLHandshakeException rejected) {
+            return rejected.getCause() instanceof CertificateException;
+        } catch (IOException unreachable) {
             return false;
         }
     }

@@ -10,24 +10,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A component that runs in a node's clustered actor system, such as the authority's entities on cloud nodes. The thread of {@link AkkaClusterManager} starts the component again after every restart of the actor system.
+ * A component that runs in a node's clustered actor system, such as the authority's entities on
+ * cloud nodes. The thread of {@link AkkaClusterManager} starts the component again after every
+ * restart of the actor system.
  */
 public interface ClusterComponent {
-    /**
-     * An empty component: the actor system only joins the cluster.
-     */
+    /** An empty component: the actor system only joins the cluster. */
     ClusterComponent NONE = new ClusterComponent() {};
 
     /**
-     * Returns the Akka configuration that this component needs. It overrides the node's cluster configuration.
+     * Returns the Akka configuration that this component needs. It overrides the node's cluster
+     * configuration.
      */
     default Config settings() {
         return ConfigFactory.empty();
     }
 
-    /**
-     * Returns the Akka cluster roles that this component adds to the node's own roles.
-     */
+    /** Returns the Akka cluster roles that this component adds to the node's own roles. */
     default List<String> roles() {
         return List.of();
     }
@@ -39,20 +38,21 @@ public interface ClusterComponent {
     default void spawn(ActorContext<?> guardian) {}
 
     /**
-     * Starts the component's actors, which stop with the actor system. If this method throws, the actor system is terminated.
+     * Starts the component's actors, which stop with the actor system. If this method throws, the
+     * actor system is terminated.
      */
     default void moveIn(ActorSystem<?> system) {}
 
     /**
-     * Returns whether this node may form a new Akka cluster if it is the first seed node and no other seed node responds. A node that is partitioned from an existing cluster must not form a second cluster. May block for several seconds.
+     * Returns whether this node may form a new Akka cluster if it is the first seed node and no
+     * other seed node responds. A node that is partitioned from an existing cluster must not form a
+     * second cluster. May block for several seconds.
      */
     default boolean mayForm() {
         return true;
     }
 
-    /**
-     * Returns a component that starts this component and then {@code other}.
-     */
+    /** Returns a component that starts this component and then {@code other}. */
     default ClusterComponent and(ClusterComponent other) {
         var first = this;
         return new ClusterComponent() {

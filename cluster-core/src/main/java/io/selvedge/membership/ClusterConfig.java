@@ -8,28 +8,29 @@ import io.selvedge.model.Role;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Builds the Akka configuration for a node's actor system {@code selvedge}.
- */
+/** Builds the Akka configuration for a node's actor system {@code selvedge}. */
 public final class ClusterConfig {
     private ClusterConfig() {}
 
     /**
-     * Merges the configuration. In order of precedence: the component's settings, the node's settings, Selvedge's defaults in {@code reference.conf}, and Akka's defaults.
+     * Merges the configuration. In order of precedence: the component's settings, the node's
+     * settings, Selvedge's defaults in {@code reference.conf}, and Akka's defaults.
      */
-    public static Config render(ClusterSettings settings, ClusterComponent tenant) {
-        var akkas = ConfigFactory.defaultReference();
-        boolean hostsAuthority = settings.isCloud() && !tenant.equals(ClusterComponent.NONE);
-        var reference = hostsAuthority ? akkas : EdgeSerializerConfig.of(akkas);
-        var ours = reference.getConfig("selvedge.cluster");
-        return tenant.settings()
-                .withFallback(own(settings, tenant))
-                .withFallback(settings.isCloud() ? ConfigFactory.empty() : ours.getConfig("edge"))
-                .withFallback(ours.withOnlyPath("akka"))
+    public static Config render(ClusterSettings settings, ClusterComponent component) {
+        var akkaDefaults = ConfigFactory.defaultReference();
+        boolean hostsAuthority = settings.isCloud() && !component.equals(ClusterComponent.NONE);
+        var reference = hostsAuthority ? akkaDefaults : EdgeSerializerConfig.of(akkaDefaults);
+        var defaults = reference.getConfig("selvedge.cluster");
+        return component
+                .settings()
+                .withFallback(nodeConfig(settings, component))
+                .withFallback(
+                        settings.isCloud() ? ConfigFactory.empty() : defaults.getConfig("edge"))
+                .withFallback(defaults.withOnlyPath("akka"))
                 .withFallback(reference);
     }
 
-    private static Config own(ClusterSettings settings, ClusterComponent tenant) {
+    private static Config nodeConfig(ClusterSettings settings, ClusterComponent component) {
         var stores = settings.stores();
         var artery = "akka.remote.artery.";
         var tls = artery + "ssl.config-ssl-engine.";
@@ -48,7 +49,7 @@ public final class ClusterConfig {
                         "akka.cluster.roles",
                         Stream.concat(
                                         settings.roles().stream().map(Role::toString),
-                                        tenant.roles().stream())
+                                        component.roles().stream())
                                 .toList(),
                         "akka.cluster.multi-data-center.self-data-center",
                         settings.dataCenter()),

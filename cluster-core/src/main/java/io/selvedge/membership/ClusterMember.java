@@ -10,6 +10,7 @@ import java.util.stream.StreamSupport;
 
 /**
  * A member of the Akka cluster, as seen by one node.
+ *
  * @param address the member's fabric address and port, as {@code host:port}
  * @param status the Akka member status: Joining, WeaklyUp, Up, Leaving, Exiting or Down
  */
@@ -32,7 +33,9 @@ public record ClusterMember(String address, String status, String dataCenter, bo
     }
 
     /**
-     * Returns whether a member is reachable. Akka reports another data center as unreachable as soon as one of its members is, so this method also consults this node's cross-data-center heartbeats, if it sends any to the member.
+     * Returns whether a member is reachable. Akka reports another data center as unreachable as
+     * soon as one of its members is, so this method also consults this node's cross-data-center
+     * heartbeats, if it sends any to the member.
      */
     private static boolean isReachable(Cluster cluster, Member member) {
         var state = cluster.state();

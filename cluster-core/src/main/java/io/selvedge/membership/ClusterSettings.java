@@ -11,6 +11,7 @@ import java.util.TreeSet;
 
 /**
  * The node-specific settings for joining the Akka cluster.
+ *
  * @param dataCenter the Akka data center: {@value #CLOUD} on cloud nodes, otherwise the node's site
  */
 public record ClusterSettings(
@@ -19,9 +20,7 @@ public record ClusterSettings(
         String dataCenter,
         SortedSet<Role> roles,
         TlsStores stores) {
-    /**
-     * The Akka data center of all cloud nodes. No site may have this name.
-     */
+    /** The Akka data center of all cloud nodes. No site may have this name. */
     public static final String CLOUD = "cloud";
 
     public ClusterSettings {
@@ -31,13 +30,15 @@ public record ClusterSettings(
         }
         if (dataCenter.equals(CLOUD) != roles.contains(Role.CLOUD)) {
             throw new IllegalArgumentException(
-                    ("the data center name '%s' is reserved for nodes with the role" + " cloud; choose a different site name")
+                    ("the data center name '%s' is reserved for nodes with the role"
+                                    + " cloud; choose a different site name")
                             .formatted(CLOUD));
         }
     }
 
     /**
-     * Derives the settings from a node's grant. A node that runs the authority is a cloud node, an edge is in the data center of its site, and a cloud agent has a data center of its own.
+     * Derives the settings from a node's grant. A node that runs the authority is a cloud node, an
+     * edge is in the data center of its site, and a cloud agent has a data center of its own.
      */
     public static ClusterSettings of(NodeGrant grant, int port, TlsStores stores) {
         var roles = new TreeSet<>(grant.roles());

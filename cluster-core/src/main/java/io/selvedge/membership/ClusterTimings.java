@@ -8,7 +8,8 @@ import io.selvedge.model.Backoff;
 import java.time.Duration;
 
 /**
- * The poll interval, restart backoff and rejoin timeout of {@link AkkaClusterManager}, read from {@code selvedge.cluster}.
+ * The poll interval, restart backoff and rejoin timeout of {@link AkkaClusterManager}, read from
+ * {@code selvedge.cluster}.
  */
 public record ClusterTimings(Duration pollInterval, Backoff restart, Duration rejoinAfter) {
     public ClusterTimings {

@@ -22,48 +22,51 @@ import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
- * A bounded Akka mailbox type that reports queued and dropped messages to {@link Mailboxes}. Akka's own bounded mailboxes have no counters.
+ * A bounded Akka mailbox type that reports queued and dropped messages to {@link MailboxMonitor}.
+ * Akka's own bounded mailboxes have no counters.
  */
 public final class CountedMailbox
-        implements MailboxType, ProducesMessageQueue<CountedMailbox.Messages> {
-    private final Mailboxes all;
+        implements MailboxType, ProducesMessageQueue<CountedMailbox.CountedQueue> {
+    private final MailboxMonitor monitor;
 
     public CountedMailbox(ActorSystem.Settings settings, Config unused) {
-        all = settings.setup().get(Mailboxes.class).orElseThrow();
+        monitor = settings.setup().get(MailboxMonitor.class).orElseThrow();
     }
 
     @Override
     public MessageQueue create(Option<ActorRef> owner, Option<ActorSystem> system) {
-        return new Messages(all);
+        return new CountedQueue(monitor);
     }
 
     /**
-     * The bounded message queue of one actor. It is marked as unbounded because Akka's guardian actors require that marker, and it never blocks a sender.
+     * The bounded message queue of one actor. It is marked as unbounded because Akka's guardian
+     * actors require that marker, and it never blocks a sender.
      */
-    static final class Messages implements MessageQueue, UnboundedMessageQueueSemantics {
+    static final class CountedQueue implements MessageQueue, UnboundedMessageQueueSemantics {
         private final Queue<Envelope> queue = new ConcurrentLinkedQueue<>();
         private final AtomicInteger size = new AtomicInteger();
         private final AtomicBoolean overflowed = new AtomicBoolean();
-        private final Mailboxes all;
+        private final MailboxMonitor monitor;
 
-        Messages(Mailboxes all) {
-            this.all = all;
+        CountedQueue(MailboxMonitor monitor) {
+            this.monitor = monitor;
         }
 
         @Override
         public void enqueue(ActorRef receiver, Envelope message) {
-            if (all.isTooSoon(message)) {
+            if (monitor.isRateLimited(message)) {
                 return;
             }
             if (!accepts(receiver, message.message())) {
                 return;
             }
-            if (size.get() >= Mailboxes.CAPACITY) {
-                all.refuse(receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
+            if (size.get() >= MailboxMonitor.CAPACITY) {
+                monitor.recordDrop(
+                        receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
                 return;
             }
             size.incrementAndGet();
-            all.count(1);
+            monitor.count(1);
             queue.add(message);
         }
 
@@ -87,7 +90,7 @@ public final class CountedMailbox
             var message = queue.poll();
             if (message != null) {
                 size.decrementAndGet();
-                all.count(-1);
+                monitor.count(-1);
             }
             return message;
         }
@@ -104,8 +107,8 @@ public final class CountedMailbox
 
         @Override
         public void cleanUp(ActorRef owner, MessageQueue deadLetters) {
-            for (var left = dequeue(); left != null; left = dequeue()) {
-                deadLetters.enqueue(owner, left);
+            for (var remaining = dequeue(); remaining != null; remaining = dequeue()) {
+                deadLetters.enqueue(owner, remaining);
             }
         }
     }

@@ -10,14 +10,16 @@ import java.util.HashSet;
 import java.util.List;
 
 /**
- * Disables the Akka serializers that only the authority needs. At startup Akka loads every serializer on the class path, together with libraries such as Jackson, which wastes megabytes of memory on an edge node.
+ * Disables the Akka serializers that only the authority needs. At startup Akka loads every
+ * serializer on the class path, together with libraries such as Jackson, which wastes megabytes of
+ * memory on an edge node.
  */
 public final class EdgeSerializerConfig {
     private static final String SERIALIZERS = "akka.actor.serializers";
     private static final String IDENTIFIERS = "akka.actor.serialization-identifiers";
     private static final String BINDINGS = "akka.actor.serialization-bindings";
 
-    private static final List<String> AUTHORITYS =
+    private static final List<String> AUTHORITY_PACKAGES =
             List.of(
                     "akka.cluster.client.",
                     "akka.cluster.ddata.",
@@ -40,12 +42,12 @@ public final class EdgeSerializerConfig {
         for (var serializer : full.getConfig(SERIALIZERS).root().entrySet()) {
             var name = serializer.getKey();
             var type = serializer.getValue().unwrapped().toString();
-            if (isAuthoritys(type)) {
+            if (isAuthorityOnly(type)) {
                 dropped.add(name);
-                trimmed.put(path(SERIALIZERS, name), AbsentSerializer.class.getName());
+                trimmed.put(path(SERIALIZERS, name), PlaceholderSerializer.class.getName());
                 if (full.hasPath(path(IDENTIFIERS, type))) {
                     var identifier = full.getInt(path(IDENTIFIERS, type));
-                    trimmed.put(path(AbsentSerializer.IDENTIFIERS, name), identifier);
+                    trimmed.put(path(PlaceholderSerializer.IDENTIFIERS, name), identifier);
                 }
             }
         }
@@ -61,7 +63,7 @@ public final class EdgeSerializerConfig {
         return parent + "." + ConfigUtil.quoteString(key);
     }
 
-    private static boolean isAuthoritys(String serializer) {
-        return AUTHORITYS.stream().anyMatch(serializer::startsWith);
+    private static boolean isAuthorityOnly(String serializer) {
+        return AUTHORITY_PACKAGES.stream().anyMatch(serializer::startsWith);
     }
 }

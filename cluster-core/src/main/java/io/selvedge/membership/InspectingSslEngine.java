@@ -9,23 +9,22 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
 /**
- * An {@link SSLEngine} wrapper that passes decrypted data to an inspector before the caller receives the data.
+ * An {@link SSLEngine} wrapper that passes decrypted data to an inspector before the caller
+ * receives the data.
  */
 final class InspectingSslEngine extends SSLEngine {
     private final SSLEngine engine;
-    private final Watcher watcher;
+    private final Inspector inspector;
 
-    /**
-     * Inspects decrypted data. An inspector closes the connection by throwing an exception.
-     */
+    /** Inspects decrypted data. An inspector closes the connection by throwing an exception. */
     @FunctionalInterface
-    interface Watcher {
-        void see(ByteBuffer plain) throws SSLException;
+    interface Inspector {
+        void inspect(ByteBuffer plain) throws SSLException;
     }
 
-    InspectingSslEngine(SSLEngine engine, Watcher watcher) {
+    InspectingSslEngine(SSLEngine engine, Inspector inspector) {
         this.engine = engine;
-        this.watcher = watcher;
+        this.inspector = inspector;
     }
 
     /**
@@ -38,7 +37,7 @@ final class InspectingSslEngine extends SSLEngine {
         int start = plain.position();
         var result = engine.unwrap(from, plain);
         plain.position(start);
-        watcher.see(plain.slice(start, result.bytesProduced()));
+        inspector.inspect(plain.slice(start, result.bytesProduced()));
         plain.position(start + result.bytesProduced());
         return result;
     }

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Rate-limits Akka cluster join requests ({@code InitJoin}) per node. Akka compares its whole configuration for each request, which costs as much as dozens of other messages. A node whose request is dropped retries. Nodes are identified by the message's sender, which {@link ArteryTls} authenticates. Thread-safe.
+ * Rate-limits Akka cluster join requests ({@code InitJoin}) per node. Akka compares its whole
+ * configuration for each request, which costs as much as dozens of other messages. A node whose
+ * request is dropped retries. Nodes are identified by the message's sender, which {@link ArteryTls}
+ * authenticates. Thread-safe.
  */
 final class JoinRateLimiter {
     private final KeyedLimiter<String> requests =
@@ -21,7 +24,8 @@ final class JoinRateLimiter {
     private Set<String> cloud = Set.of();
 
     /**
-     * Exempts the given cloud nodes from the rate limit, because entities wait for these nodes to join.
+     * Exempts the given cloud nodes from the rate limit, because entities wait for these nodes to
+     * join.
      */
     synchronized void exempt(List<IpAddress> nodes) {
         cloud = nodes.stream().map(AkkaHost::of).collect(Collectors.toSet());

@@ -16,7 +16,9 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Trusts certificates signed by the fabric's CA regardless of the current time, by validating each certificate as of its own expiry date. This lets a node renew a certificate that expired while the node was disconnected.
+ * Trusts certificates signed by the fabric's CA regardless of the current time, by validating each
+ * certificate as of its own expiry date. This lets a node renew a certificate that expired while
+ * the node was disconnected.
  */
 final class NoExpiryTrustManager extends X509ExtendedTrustManager {
     private final Set<TrustAnchor> anchors;
@@ -25,7 +27,8 @@ final class NoExpiryTrustManager extends X509ExtendedTrustManager {
         this.anchors = new PKIXBuilderParameters(trusted, null).getTrustAnchors();
     }
 
-    private X509ExtendedTrustManager asOf(X509Certificate[] chain) throws CertificateException {
+    private X509ExtendedTrustManager delegateFor(X509Certificate[] chain)
+            throws CertificateException {
         try {
             var parameters = new PKIXBuilderParameters(anchors, null);
             parameters.setDate(chain[0].getNotAfter());
@@ -41,37 +44,37 @@ final class NoExpiryTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        asOf(chain).checkClientTrusted(chain, type);
+        delegateFor(chain).checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
-        asOf(chain).checkClientTrusted(chain, type, socket);
+        delegateFor(chain).checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
-        asOf(chain).checkClientTrusted(chain, type, engine);
+        delegateFor(chain).checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        asOf(chain).checkServerTrusted(chain, type);
+        delegateFor(chain).checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
-        asOf(chain).checkServerTrusted(chain, type, socket);
+        delegateFor(chain).checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
-        asOf(chain).checkServerTrusted(chain, type, engine);
+        delegateFor(chain).checkServerTrusted(chain, type, engine);
     }
 
     @Override

@@ -18,57 +18,63 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Sends rejoin requests from a cloud node to reachable edge nodes that are not members of its Akka cluster. Such an edge may still be in a cluster that the cloud nodes have left, and would otherwise need minutes to notice. Not thread-safe.
+ * Sends rejoin requests from a cloud node to reachable edge nodes that are not members of its Akka
+ * cluster. Such an edge may still be in a cluster that the cloud nodes have left, and would
+ * otherwise need minutes to notice. Not thread-safe.
  */
 final class RejoinNotifier {
     /**
-     * The maximum number of edges notified per round. Each rejoin costs the cloud node TLS handshakes and causes gossip to all members.
+     * The maximum number of edges notified per round. Each rejoin costs the cloud node TLS
+     * handshakes and causes gossip to all members.
      */
-    static final int AT_ONCE = 16;
+    static final int MAX_PER_ROUND = 16;
 
-    static final Duration AGAIN = Duration.ofSeconds(30);
+    static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
 
-    private static final String NAME = "rejoin";
+    private static final String ACTOR_NAME = "rejoin";
 
-    private final Map<IpAddress, Long> summoned = new HashMap<>();
+    private final Map<IpAddress, Long> notifiedAt = new HashMap<>();
 
     /**
-     * Returns the edges to notify in this round, longest-waiting first, and records them as notified.
+     * Returns the edges to notify in this round, longest-waiting first, and records them as
+     * notified.
+     *
      * @param nanos the current time in nanoseconds on a monotonic clock
      */
     List<IpAddress> due(Set<IpAddress> absent, long nanos) {
-        summoned.keySet().retainAll(absent);
-        long never = nanos - 2 * AGAIN.toNanos();
-        ToLongFunction<IpAddress> waited = edge -> nanos - summoned.getOrDefault(edge, never);
+        notifiedAt.keySet().retainAll(absent);
+        long never = nanos - 2 * RESEND_INTERVAL.toNanos();
+        ToLongFunction<IpAddress> waited = edge -> nanos - notifiedAt.getOrDefault(edge, never);
         var due =
                 absent.stream()
-                        .filter(edge -> waited.applyAsLong(edge) >= AGAIN.toNanos())
+                        .filter(edge -> waited.applyAsLong(edge) >= RESEND_INTERVAL.toNanos())
                         .sorted(Comparator.comparingLong(waited).reversed())
-                        .limit(AT_ONCE)
+                        .limit(MAX_PER_ROUND)
                         .toList();
-        due.forEach(edge -> summoned.put(edge, nanos));
+        due.forEach(edge -> notifiedAt.put(edge, nanos));
         return due;
     }
 
     static void send(RunningSystem from, Address to) {
         var self = from.cluster().selfMember().uniqueAddress();
         ActorRefResolver.get(from.system())
-                .resolveActorRef(to + "/user/" + NAME)
+                .resolveActorRef(to + "/user/" + ACTOR_NAME)
                 .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()));
     }
 
     /**
-     * Starts an actor that receives rejoin requests. The listener is called on an Akka thread with the unique address of the sender's incarnation.
+     * Starts an actor that receives rejoin requests. The listener is called on an Akka thread with
+     * the unique address of the sender's incarnation.
      */
-    static void hear(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
+    static void listen(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
         // Other nodes can send messages of any type, and these must not stop the actor.
         guardian.spawn(
                 Behaviors.receiveMessage(message -> {
-                    if (message instanceof akka.remote.UniqueAddress by) {
-                        listener.accept(new UniqueAddress(by.address(), by.uid()));
+                    if (message instanceof akka.remote.UniqueAddress sender) {
+                        listener.accept(new UniqueAddress(sender.address(), sender.uid()));
                     }
                     return Behaviors.same();
                 }),
-                NAME);
+                ACTOR_NAME);
     }
 }

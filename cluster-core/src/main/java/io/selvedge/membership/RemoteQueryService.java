@@ -15,26 +15,29 @@ import java.util.concurrent.Semaphore;
  * Answers the one-line text queries that other nodes send with {@link AkkaClusterManager#query}.
  */
 public final class RemoteQueryService implements ClusterComponent {
-    static final String NAME = "answers";
-    static final int AT_ONCE = 8;
+    static final String ACTOR_NAME = "answers";
+    static final int MAX_CONCURRENT = 8;
 
-    private final To to;
+    private final Handler handler;
 
-    public RemoteQueryService(To to) {
-        this.to = to;
+    public RemoteQueryService(Handler handler) {
+        this.handler = handler;
     }
 
     /**
-     * Handles remote queries. A limited number of queries run concurrently, each on its own thread, and queries above that limit get no reply.
+     * Handles remote queries. A limited number of queries run concurrently, each on its own thread,
+     * and queries above that limit get no reply.
      */
     @FunctionalInterface
-    public interface To {
+    public interface Handler {
         /**
          * Returns the reply to a query.
-         * @param requester the fabric address to which the reply is sent; no other node can read the reply
+         *
+         * @param requester the fabric address to which the reply is sent; no other node can read
+         *     the reply
          * @return a reply of less than 64 kB, or an empty string if the requester is not authorized
          */
-        String answer(IpAddress asker, String line);
+        String answer(IpAddress requester, String line);
     }
 
     /**
@@ -42,14 +45,14 @@ public final class RemoteQueryService implements ClusterComponent {
      * sender in Artery's envelope, which {@link ArteryTls} checks against the peer's certificate; a
      * reply address inside the message could be forged.
      */
-    record Query(IpAddress asker, String line, ActorRef<String> replyTo) {}
+    record Query(IpAddress requester, String line, ActorRef<String> replyTo) {}
 
     @Override
     public void spawn(ActorContext<?> guardian) {
         guardian.spawn(
                 Behaviors.supervise(Behaviors.setup(this::fromRemoteNodes))
                         .onFailure(SupervisorStrategy.restart()),
-                NAME);
+                ACTOR_NAME);
     }
 
     /** Converts each line from a remote sender to a {@link Query}, and drops all other messages. */
@@ -72,23 +75,23 @@ public final class RemoteQueryService implements ClusterComponent {
 
     /** Answers each query on a virtual thread, and drops the queries that exceed the limit. */
     Behavior<Query> behavior() {
-        var free = new Semaphore(AT_ONCE);
+        var permits = new Semaphore(MAX_CONCURRENT);
         return Behaviors.receiveMessage(query -> {
-            if (free.tryAcquire()) {
-                Thread.ofVirtual().name("answer").start(() -> answer(query, free));
+            if (permits.tryAcquire()) {
+                Thread.ofVirtual().name("answer").start(() -> answer(query, permits));
             }
             return Behaviors.same();
         });
     }
 
-    private void answer(Query query, Semaphore free) {
+    private void answer(Query query, Semaphore permits) {
         try {
-            var text = to.answer(query.asker(), query.line());
+            var text = handler.answer(query.requester(), query.line());
             if (!text.isEmpty()) {
                 query.replyTo().tell(text);
             }
         } finally {
-            free.release();
+            permits.release();
         }
     }
 }

@@ -12,13 +12,16 @@ import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * The Akka downing provider for all nodes. Cloud nodes use Akka's split brain resolver. Edges do no downing, so an edge is never downed for being disconnected. One class serves both roles because Akka rejects a joining node whose provider class differs.
+ * The Akka downing provider for all nodes. Cloud nodes use Akka's split brain resolver. Edges do no
+ * downing, so an edge is never downed for being disconnected. One class serves both roles because
+ * Akka rejects a joining node whose provider class differs.
  */
 public final class RoleAwareDowning extends DowningProvider {
     private final @Nullable DowningProvider cloud;
 
     /**
-     * Selects the downing strategy from the node's roles. Akka calls this constructor by reflection.
+     * Selects the downing strategy from the node's roles. Akka calls this constructor by
+     * reflection.
      */
     public RoleAwareDowning(ActorSystem system) {
         var roles = system.settings().config().getStringList("akka.cluster.roles");

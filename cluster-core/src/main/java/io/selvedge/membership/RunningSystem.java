@@ -18,12 +18,13 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * One incarnation of the actor system {@code selvedge}, with queries on its cluster state. Thread-safe.
+ * One incarnation of the actor system {@code selvedge}, with queries on its cluster state.
+ * Thread-safe.
  */
-record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
+record RunningSystem(ActorSystem<?> system, Cluster cluster, long startNanos) {
 
     Duration age() {
-        return Duration.ofNanos(System.nanoTime() - sinceNanos);
+        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     boolean isMember() {
@@ -35,7 +36,8 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
     }
 
     /**
-     * Returns whether any cloud member is reachable and not down. Akka still reports a downed member as reachable until the member is removed.
+     * Returns whether any cloud member is reachable and not down. Akka still reports a downed
+     * member as reachable until the member is removed.
      */
     boolean reachesCloudMember() {
         return ClusterMember.seenBy(system).stream()
@@ -45,31 +47,34 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
                                 && !member.status().equals(MemberStatus.down().toString()));
     }
 
-    /**
-     * Returns whether the given incarnation of a node is a cluster member.
-     */
-    boolean knows(UniqueAddress node) {
+    /** Returns whether the given incarnation of a node is a cluster member. */
+    boolean hasMember(UniqueAddress node) {
         return members().anyMatch(member -> member.uniqueAddress().equals(node));
     }
 
     /**
-     * Returns the given nodes that are not cluster members, or an empty set while this node is not Up.
+     * Returns the given nodes that are not cluster members, or an empty set while this node is not
+     * Up.
      */
-    Set<IpAddress> absent(List<IpAddress> nodes) {
+    Set<IpAddress> nonMembers(List<IpAddress> nodes) {
         if (!isUp()) {
             return Set.of();
         }
-        var absent = new TreeSet<>(nodes);
+        var nonMembers = new TreeSet<>(nodes);
         members()
                 .forEach(member ->
-                        member.address().getHost().map(AkkaHost::parse).ifPresent(absent::remove));
-        return absent;
+                        member.address()
+                                .getHost()
+                                .map(AkkaHost::parse)
+                                .ifPresent(nonMembers::remove));
+        return nonMembers;
     }
 
     /**
-     * Returns whether any reachable member is joining, is leaving, or has not yet seen the latest membership change.
+     * Returns whether any reachable member is joining, is leaving, or has not yet seen the latest
+     * membership change.
      */
-    boolean isInFlux() {
+    boolean isConverging() {
         var state = cluster.state();
         var seenBy = state.getSeenBy();
         return isMember()
@@ -81,9 +86,10 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
     }
 
     /**
-     * Triggers an immediate round of Akka gossip and leader actions, which Akka otherwise runs only periodically.
+     * Triggers an immediate round of Akka gossip and leader actions, which Akka otherwise runs only
+     * periodically.
      */
-    void hurry() {
+    void gossipNow() {
         var daemon = system.classicSystem().actorSelection("/system/cluster/core/daemon");
         daemon.tell(InternalClusterAction.GossipTick$.MODULE$, ActorRef.noSender());
         daemon.tell(InternalClusterAction.LeaderActionsTick$.MODULE$, ActorRef.noSender());

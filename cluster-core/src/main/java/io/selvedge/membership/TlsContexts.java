@@ -18,15 +18,17 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
 /**
- * Creates TLS contexts and engines that present the node's certificate and trust only the fabric's CA.
+ * Creates TLS contexts and engines that present the node's certificate and trust only the fabric's
+ * CA.
  */
 public final class TlsContexts {
     private TlsContexts() {}
 
     /**
-     * Returns parameters that allow only TLS 1.3. An {@link SSLContext} also offers older versions, regardless of its protocol name.
+     * Returns parameters that allow only TLS 1.3. An {@link SSLContext} also offers older versions,
+     * regardless of its protocol name.
      */
-    public static SSLParameters newestAlone() {
+    public static SSLParameters tls13Only() {
         return new SSLParameters(null, new String[] {"TLSv1.3"});
     }
 
@@ -40,13 +42,13 @@ public final class TlsContexts {
             context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
-            throw new IOException("failed to load the TLS stores " + stores + ": " + unusable.getMessage(), unusable);
+            throw new IOException(
+                    "failed to load the TLS stores " + stores + ": " + unusable.getMessage(),
+                    unusable);
         }
     }
 
-    /**
-     * Returns the CA certificates in the node's trust store.
-     */
+    /** Returns the CA certificates in the node's trust store. */
     public static Set<X509Certificate> trusted(TlsStores stores) throws IOException {
         try {
             return Set.of(
@@ -54,29 +56,30 @@ public final class TlsContexts {
                                     read(stores.trustStore(), stores.password().toCharArray()))
                             .getAcceptedIssuers());
         } catch (GeneralSecurityException unusable) {
-            throw new IOException("failed to load the TLS stores " + stores + ": " + unusable.getMessage(), unusable);
+            throw new IOException(
+                    "failed to load the TLS stores " + stores + ": " + unusable.getMessage(),
+                    unusable);
         }
     }
 
-    /**
-     * Creates a server-side TLS engine that requires a client certificate.
-     */
+    /** Creates a server-side TLS engine that requires a client certificate. */
     public static SSLEngine server(SSLContext context) {
         var engine = context.createSSLEngine();
         engine.setUseClientMode(false);
-        var mutual = newestAlone();
+        var mutual = tls13Only();
         mutual.setNeedClientAuth(true);
         engine.setSSLParameters(mutual);
         return engine;
     }
 
     /**
-     * Creates a client-side TLS engine that requires the server's certificate to match {@code host}.
+     * Creates a client-side TLS engine that requires the server's certificate to match {@code
+     * host}.
      */
     public static SSLEngine client(SSLContext context, String host, int port) {
         var engine = context.createSSLEngine(host, port);
         engine.setUseClientMode(true);
-        var parameters = newestAlone();
+        var parameters = tls13Only();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         engine.setSSLParameters(parameters);
         return engine;
@@ -85,7 +88,9 @@ public final class TlsContexts {
     private static KeyStore read(Path file, char[] password)
             throws IOException, GeneralSecurityException {
         var store = KeyStore.getInstance("PKCS12");
-        store.load(new ByteArrayInputStream(BoundedFile.read(file, SecretFile.KEY_MAX)), password);
+        store.load(
+                new ByteArrayInputStream(BoundedFile.read(file, SecretFile.MAX_KEY_BYTES)),
+                password);
         return store;
     }
 }

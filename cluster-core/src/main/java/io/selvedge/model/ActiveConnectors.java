@@ -5,22 +5,25 @@ package io.selvedge.model;
 import java.util.List;
 
 /**
- * A record in which a node lists the connectors through which it is currently reachable. Used in fabrics with several connectors.
+ * A record in which a node lists the connectors through which it is currently reachable. Used in
+ * fabrics with several connectors.
+ *
  * @param connectors at most {@value #MAX_CONNECTORS} connectors; the node sends through the first
  */
 public record ActiveConnectors(List<Subject> connectors) implements Payload {
-    public static final int MAX = 16;
+    public static final int MAX_CONNECTORS = 16;
 
     public ActiveConnectors {
         connectors = List.copyOf(connectors);
-        if (connectors.size() > MAX) {
+        if (connectors.size() > MAX_CONNECTORS) {
             throw new IllegalArgumentException(
-                    "a node can have at most %d active connectors, got %d".formatted(MAX, connectors.size()));
+                    "a node can have at most %d active connectors, got %d"
+                            .formatted(MAX_CONNECTORS, connectors.size()));
         }
     }
 
     @Override
     public RecordType type() {
-        return RecordType.HELD_CONNECTORS;
+        return RecordType.ACTIVE_CONNECTORS;
     }
 }

@@ -7,17 +7,14 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * Limits the records that an authority is allowed to publish.
- */
+/** Limits the records that an authority is allowed to publish. */
 public sealed interface AuthorityConstraints {
-    /**
-     * Returns whether an authority with these constraints may issue the given node grant.
-     */
+    /** Returns whether an authority with these constraints may issue the given node grant. */
     boolean permits(Payload.NodeGrant grant);
 
     /**
-     * No constraints: the authority may publish fabric settings and any grant, Community or revocation.
+     * No constraints: the authority may publish fabric settings and any grant, Community or
+     * revocation.
      */
     record Everything() implements AuthorityConstraints {
         @Override
@@ -27,7 +24,8 @@ public sealed interface AuthorityConstraints {
     }
 
     /**
-     * The constraints of a site authority. It may grant only edge nodes in the listed sites, with addresses from the listed ranges, and may revoke only nodes that it could have granted.
+     * The constraints of a site authority. It may grant only edge nodes in the listed sites, with
+     * addresses from the listed ranges, and may revoke only nodes that it could have granted.
      */
     record OfSites(SortedSet<String> sites, SortedSet<Cidr> podCidrs, Cidr fabricCidr)
             implements AuthorityConstraints {

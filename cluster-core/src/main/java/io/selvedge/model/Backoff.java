@@ -5,7 +5,8 @@ package io.selvedge.model;
 import java.time.Duration;
 
 /**
- * An immutable exponential backoff. The retry delay {@code pause} doubles after each failure, up to {@code max}, and returns to {@code min} after a success.
+ * An immutable exponential backoff. The retry delay {@code pause} doubles after each failure, up to
+ * {@code max}, and returns to {@code min} after a success.
  */
 public record Backoff(Duration min, Duration max, Duration pause) {
     public Backoff {
@@ -16,19 +17,15 @@ public record Backoff(Duration min, Duration max, Duration pause) {
         }
     }
 
-    /**
-     * Creates a backoff that starts with the delay {@code min}.
-     */
+    /** Creates a backoff that starts with the delay {@code min}. */
     public static Backoff between(Duration min, Duration max) {
         return new Backoff(min, max, min);
     }
 
-    /**
-     * Returns a backoff with twice the current delay, capped at {@code max}.
-     */
+    /** Returns a backoff with twice the current delay, capped at {@code max}. */
     public Backoff doubled() {
-        boolean longest = pause.compareTo(max.minus(pause)) >= 0;
-        return new Backoff(min, max, longest ? max : pause.multipliedBy(2));
+        boolean capped = pause.compareTo(max.minus(pause)) >= 0;
+        return new Backoff(min, max, capped ? max : pause.multipliedBy(2));
     }
 
     /**
@@ -42,9 +39,7 @@ public record Backoff(Duration min, Duration max, Duration pause) {
         return times >= Long.numberOfLeadingZeros(delay) ? max : Math.min(delay << times, max);
     }
 
-    /**
-     * Returns a backoff with the minimum delay, for use after a success.
-     */
+    /** Returns a backoff with the minimum delay, for use after a success. */
     public Backoff reset() {
         return between(min, max);
     }

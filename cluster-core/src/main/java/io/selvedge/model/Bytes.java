@@ -9,9 +9,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/**
- * An immutable byte string, ordered lexicographically by unsigned byte value.
- */
+/** An immutable byte string, ordered lexicographically by unsigned byte value. */
 public final class Bytes implements Comparable<Bytes> {
     public static final Bytes EMPTY = new Bytes(new byte[0]);
 
@@ -32,9 +30,7 @@ public final class Bytes implements Comparable<Bytes> {
         return new Bytes(HexFormat.of().parseHex(hex));
     }
 
-    /**
-     * Encodes each number as eight big-endian bytes and concatenates them.
-     */
+    /** Encodes each number as eight big-endian bytes and concatenates them. */
     public static Bytes ofLongs(long... numbers) {
         var bytes = ByteBuffer.allocate(Long.BYTES * numbers.length);
         for (long number : numbers) {
@@ -43,9 +39,7 @@ public final class Bytes implements Comparable<Bytes> {
         return numbers.length == 0 ? EMPTY : new Bytes(bytes.array());
     }
 
-    /**
-     * Reads the big-endian {@code long} that starts at byte offset {@code index}.
-     */
+    /** Reads the big-endian {@code long} that starts at byte offset {@code index}. */
     public long longAt(int index) {
         return (long) LONGS.get(value, index);
     }

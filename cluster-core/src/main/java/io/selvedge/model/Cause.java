@@ -5,30 +5,33 @@ package io.selvedge.model;
 import java.util.List;
 
 /**
- * The reason for a reported decision or event: a human-readable rule and the records that triggered it, each as {@code type subject@version}. Its size is limited so that many reports fit in one datagram.
+ * The reason for a reported decision or event: a human-readable rule and the records that triggered
+ * it, each as {@code type subject@version}. Its size is limited so that many reports fit in one
+ * datagram.
  */
 public record Cause(String rule, List<String> records) {
     public static final int TEXT_MAX = 240;
     public static final int RECORDS_MAX = 4;
 
-    private static final String FOUND = "as found: ";
+    private static final String FOUND_PREFIX = "as found: ";
 
     public Cause {
         records = List.copyOf(records);
         if (records.size() > RECORDS_MAX) {
-            throw new IllegalArgumentException("a cause can refer to at most %d records".formatted(RECORDS_MAX));
+            throw new IllegalArgumentException(
+                    "a cause can refer to at most %d records".formatted(RECORDS_MAX));
         }
         check(rule);
         records.forEach(Cause::check);
     }
 
     /**
-     * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX} records.
+     * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX}
+     * records.
      */
     public static Cause of(String rule, List<String> records) {
         return new Cause(
-                shortened(rule),
-                records.stream().limit(RECORDS_MAX).map(Cause::shortened).toList());
+                truncate(rule), records.stream().limit(RECORDS_MAX).map(Cause::truncate).toList());
     }
 
     public static Cause of(String rule) {
@@ -36,23 +39,26 @@ public record Cause(String rule, List<String> records) {
     }
 
     /**
-     * Marks a rule as describing state that the process found at startup, and that may therefore be older than the report.
+     * Marks a rule as describing state that the process found at startup, and that may therefore be
+     * older than the report.
      */
     public static String found(String rule) {
-        return FOUND + rule;
+        return FOUND_PREFIX + rule;
     }
 
     /**
-     * Returns whether the rule was marked with {@link #found}. The name avoids the prefix {@code is}, so that it is not serialized as a property.
+     * Returns whether the rule was marked with {@link #found}. The name avoids the prefix {@code
+     * is}, so that it is not serialized as a property.
      */
     public boolean wasFound() {
-        return rule.startsWith(FOUND);
+        return rule.startsWith(FOUND_PREFIX);
     }
 
     /**
-     * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was longer.
+     * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was
+     * longer.
      */
-    public static String shortened(String text) {
+    public static String truncate(String text) {
         if (text.length() <= TEXT_MAX) {
             return text;
         }

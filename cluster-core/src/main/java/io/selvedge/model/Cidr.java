@@ -9,12 +9,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero.
- */
+/** An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero. */
 public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     /**
-     * The probe address is chosen within this many low-order bits, so that it is close to the start of a large IPv6 prefix.
+     * The probe address is chosen within this many low-order bits, so that it is close to the start
+     * of a large IPv6 prefix.
      */
     private static final int PROBE_BITS = 16;
 
@@ -23,7 +22,12 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     public Cidr {
         if (length < 0 || length > base.bits()) {
             throw new IllegalArgumentException(
-                    "the prefix length for " + base + " must be between 0 and " + base.bits() + ", got " + length);
+                    "the prefix length for "
+                            + base
+                            + " must be between 0 and "
+                            + base.bits()
+                            + ", got "
+                            + length);
         }
         if (!masked(base, length).equals(base)) {
             throw new IllegalArgumentException(
@@ -48,9 +52,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return new Cidr(IpAddress.parse(text.substring(0, slash)), length);
     }
 
-    /**
-     * Returns the prefix of the given length that contains the address.
-     */
+    /** Returns the prefix of the given length that contains the address. */
     public static Cidr of(IpAddress address, int length) {
         return new Cidr(masked(address, length), length);
     }
@@ -71,22 +73,18 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return contains(other) || other.contains(this);
     }
 
-    /**
-     * Returns the intersection of two sets of prefixes.
-     */
-    public static SortedSet<Cidr> common(SortedSet<Cidr> some, SortedSet<Cidr> others) {
-        var common = new TreeSet<Cidr>();
-        for (var one : some) {
-            others.stream()
-                    .filter(one::overlaps)
-                    .forEach(other -> common.add(one.contains(other) ? other : one));
+    /** Returns the intersection of two sets of prefixes. */
+    public static SortedSet<Cidr> intersection(SortedSet<Cidr> left, SortedSet<Cidr> right) {
+        var intersection = new TreeSet<Cidr>();
+        for (var prefix : left) {
+            right.stream()
+                    .filter(prefix::overlaps)
+                    .forEach(other -> intersection.add(prefix.contains(other) ? other : prefix));
         }
-        return common;
+        return intersection;
     }
 
-    /**
-     * Returns the smallest set of prefixes that covers exactly the same addresses.
-     */
+    /** Returns the smallest set of prefixes that covers exactly the same addresses. */
     public static SortedSet<Cidr> merged(Collection<Cidr> prefixes) {
         var merged = new TreeSet<Cidr>();
         for (var next : new TreeSet<>(prefixes)) {
@@ -105,9 +103,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return length == other.length && length > 0 && of(base, length - 1).contains(other);
     }
 
-    /**
-     * Returns the gateway of the first prefix that has the same IP family as the address.
-     */
+    /** Returns the gateway of the first prefix that has the same IP family as the address. */
     public static Optional<IpAddress> gatewayFor(IpAddress address, Collection<Cidr> prefixes) {
         return prefixes.stream()
                 .filter(each -> each.isV6() == address.isV6())
@@ -117,6 +113,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
 
     /**
      * Returns the address at offset {@code index} from the base address.
+     *
      * @throws IllegalArgumentException if the offset is outside the prefix
      */
     public IpAddress address(long index) {
@@ -124,11 +121,12 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         if (index < 0 || offset.bitLength() > base.bits() - length) {
             throw new IllegalArgumentException(this + " has no address at offset " + index);
         }
-        return after(offset);
+        return addressAt(offset);
     }
 
     /**
-     * Returns the offset of an address from the base address. The address must be in this prefix, and the offset must fit in a {@code long}.
+     * Returns the offset of an address from the base address. The address must be in this prefix,
+     * and the offset must fit in a {@code long}.
      */
     public long index(IpAddress address) {
         if (!contains(address)) {
@@ -138,7 +136,8 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     }
 
     /**
-     * Divides this prefix into subnets with prefix length {@code length} and returns the index of the subnet that contains the address.
+     * Divides this prefix into subnets with prefix length {@code length} and returns the index of
+     * the subnet that contains the address.
      */
     public long blockIndex(int length, IpAddress address) {
         if (!contains(address)) {
@@ -151,7 +150,8 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     }
 
     /**
-     * Returns the number of subnets with prefix length {@code length} in this prefix, capped at {@link Long#MAX_VALUE}.
+     * Returns the number of subnets with prefix length {@code length} in this prefix, capped at
+     * {@link Long#MAX_VALUE}.
      */
     public long blocks(int length) {
         int bits = length - this.length;
@@ -163,7 +163,8 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     }
 
     /**
-     * Divides this prefix into subnets with prefix length {@code length} and returns the subnet at the zero-based {@code index}.
+     * Divides this prefix into subnets with prefix length {@code length} and returns the subnet at
+     * the zero-based {@code index}.
      */
     public Cidr block(int length, long index) {
         if (index < 0 || index >= blocks(length)) {
@@ -171,20 +172,19 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
                     "%s has no subnet with index %d and length /%d".formatted(this, index, length));
         }
         var offset = BigInteger.valueOf(index).shiftLeft(base.bits() - length);
-        return new Cidr(after(offset), length);
+        return new Cidr(addressAt(offset), length);
     }
 
-    /**
-     * Returns the first usable address of a pod CIDR, which its pods use as their gateway.
-     */
+    /** Returns the first usable address of a pod CIDR, which its pods use as their gateway. */
     public IpAddress gateway() {
         return length == base.bits() ? base : address(1);
     }
 
     /**
-     * Returns the address of a pod CIDR that is reserved for answering health probes, or null if the CIDR is too small to reserve an address. Pods are assigned lower addresses.
+     * Returns the address of a pod CIDR that is reserved for answering health probes, or null if
+     * the CIDR is too small to reserve an address. Pods are assigned lower addresses.
      */
-    public @Nullable IpAddress probe() {
+    public @Nullable IpAddress probeAddress() {
         int bits = Math.min(base.bits() - length, PROBE_BITS);
         return bits < PROBE_BITS_MIN ? null : address((1L << bits) - 2);
     }
@@ -200,7 +200,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return base + "/" + length;
     }
 
-    private IpAddress after(BigInteger offset) {
+    private IpAddress addressAt(BigInteger offset) {
         byte[] sum = base.toBigInteger().add(offset).toByteArray();
         byte[] bytes = new byte[base.bits() / 8];
         int keep = Math.min(sum.length, bytes.length);

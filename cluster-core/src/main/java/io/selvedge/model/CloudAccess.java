@@ -8,20 +8,21 @@ import java.util.TreeSet;
 
 /**
  * Controls how pods in the cloud can reach an edge node.
+ *
  * @param denied whether all traffic between the node's pods and cloud pods is blocked
- * @param addresses the node's addresses in Kubernetes, which are also those of its host-network pods
+ * @param addresses the node's addresses in Kubernetes, which are also those of its host-network
+ *     pods
  */
 public record CloudAccess(boolean denied, SortedSet<IpAddress> addresses) {
 
     /**
-     * The Node label that blocks cloud access when set to {@code "false"}. Kubelets are not allowed to modify labels in this domain.
+     * The Node label that blocks cloud access when set to {@code "false"}. Kubelets are not allowed
+     * to modify labels in this domain.
      */
     public static final String LABEL = "selvedge.node-restriction.kubernetes.io/cloud-access";
 
-    /**
-     * The default: the cloud can reach the node's pod addresses, but not its host addresses.
-     */
-    public static final CloudAccess PODS = new CloudAccess(false, new TreeSet<>());
+    /** The default: the cloud can reach the node's pod addresses, but not its host addresses. */
+    public static final CloudAccess PODS_ONLY = new CloudAccess(false, new TreeSet<>());
 
     public CloudAccess {
         addresses = Collections.unmodifiableSortedSet(new TreeSet<>(addresses));

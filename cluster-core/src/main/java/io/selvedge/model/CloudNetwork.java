@@ -11,16 +11,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Describes the pod network in the cloud. All nodes receive this summary, because edges do not store the grants of individual cloud hosts.
+ * Describes the pod network in the cloud. All nodes receive this summary, because edges do not
+ * store the grants of individual cloud hosts.
+ *
  * @param cni the CNI plugin that attaches cloud pods
  * @param pods the CIDRs of cloud pods; may omit a connector's CIDRs if Selvedge is the CNI plugin
- * @param hosts maps the Kubernetes address of each cloud host to its {@link Cidr#gateway gateway}; empty if no host is reached by its Kubernetes address
+ * @param hosts maps the Kubernetes address of each cloud host to its {@link Cidr#gateway gateway};
+ *     empty if no host is reached by its Kubernetes address
  */
 public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
 
-    /**
-     * The network of a cloud that consists only of connectors.
-     */
+    /** The network of a cloud that consists only of connectors. */
     public static final CloudNetwork NONE =
             new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>());
 
@@ -29,9 +30,7 @@ public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, I
         hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
     }
 
-    /**
-     * The CNI plugin that provides the pod network in the cloud.
-     */
+    /** The CNI plugin that provides the pod network in the cloud. */
     public enum Cni {
         SELVEDGE,
         FLANNEL,
@@ -44,19 +43,21 @@ public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, I
     }
 
     /**
-     * Returns whether a CNI plugin other than Selvedge attaches the node's pods and routes their traffic within the cloud.
+     * Returns whether a CNI plugin other than Selvedge attaches the node's pods and routes their
+     * traffic within the cloud.
      */
-    public boolean attaches(Payload.NodeGrant node) {
+    public boolean usesForeignCni(Payload.NodeGrant node) {
         return cni != Cni.SELVEDGE && !node.isEdge();
     }
 
     /**
-     * Returns the addresses to probe in order to test whether a node's pods are reachable, one per IP family.
+     * Returns the addresses to probe in order to test whether a node's pods are reachable, one per
+     * IP family.
      */
-    public List<IpAddress> probes(Payload.NodeGrant node) {
+    public List<IpAddress> probeAddresses(Payload.NodeGrant node) {
         var byFamily = new TreeMap<Boolean, IpAddress>();
         for (var cidr : node.podCidrs()) {
-            var probe = attaches(node) ? cidr.gateway() : cidr.probe();
+            var probe = usesForeignCni(node) ? cidr.gateway() : cidr.probeAddress();
             if (probe != null) {
                 byFamily.putIfAbsent(probe.isV6(), probe);
             }

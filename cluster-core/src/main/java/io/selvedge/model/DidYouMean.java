@@ -6,39 +6,34 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Suggests corrections for a misspelled name.
- */
+/** Suggests corrections for a misspelled name. */
 public final class DidYouMean {
-    private static final int NEAR_MAX = 3;
+    private static final int MAX_SUGGESTIONS = 3;
 
     private DidYouMean() {}
 
-    /**
-     * Returns up to three known names that are similar to the given name, closest match first.
-     */
-    public static List<String> near(String name, Collection<String> known) {
-        record Near(String name, int distance) {}
-        int tolerated = Math.max(1, name.length() / 3);
+    /** Returns up to three known names that are similar to the given name, closest match first. */
+    public static List<String> suggestions(String name, Collection<String> known) {
+        record Candidate(String name, int distance) {}
+        int maxDistance = Math.max(1, name.length() / 3);
         return known.stream()
-                .filter(each -> Math.abs(each.length() - name.length()) <= tolerated)
-                .map(each -> new Near(each, distance(name, each)))
-                .filter(each -> each.distance() <= tolerated)
-                .sorted(Comparator.comparingInt(Near::distance).thenComparing(Near::name))
-                .limit(NEAR_MAX)
-                .map(Near::name)
+                .filter(each -> Math.abs(each.length() - name.length()) <= maxDistance)
+                .map(each -> new Candidate(each, distance(name, each)))
+                .filter(each -> each.distance() <= maxDistance)
+                .sorted(Comparator.comparingInt(Candidate::distance).thenComparing(Candidate::name))
+                .limit(MAX_SUGGESTIONS)
+                .map(Candidate::name)
                 .toList();
     }
 
-    /**
-     * Formats suggestions as a question, for example {@code did you mean edge1?}.
-     */
-    public static String question(Collection<String> near) {
-        return "did you mean %s?".formatted(String.join(" or ", near));
+    /** Formats suggestions as a question, for example {@code did you mean edge1?}. */
+    public static String question(Collection<String> suggestions) {
+        return "did you mean %s?".formatted(String.join(" or ", suggestions));
     }
 
     /**
-     * Returns the edit distance: the number of substitutions, insertions, deletions and adjacent swaps needed (Damerau, 1964).
+     * Returns the edit distance: the number of substitutions, insertions, deletions and adjacent
+     * swaps needed (Damerau, 1964).
      */
     private static int distance(String one, String other) {
         var table = new int[one.length() + 1][other.length() + 1];

@@ -5,12 +5,12 @@ package io.selvedge.model;
 import java.util.Comparator;
 
 /**
- * A hybrid logical clock timestamp: wall-clock milliseconds that never decrease, plus a counter for events within one millisecond. An effect always has a later timestamp than its cause, even across nodes.
+ * A hybrid logical clock timestamp: wall-clock milliseconds that never decrease, plus a counter for
+ * events within one millisecond. An effect always has a later timestamp than its cause, even across
+ * nodes.
  */
 public record Hlc(long millis, int count) implements Comparable<Hlc> {
-    /**
-     * The earliest possible timestamp.
-     */
+    /** The earliest possible timestamp. */
     public static final Hlc ZERO = new Hlc(0, 0);
 
     private static final Comparator<Hlc> ORDER =
@@ -18,17 +18,17 @@ public record Hlc(long millis, int count) implements Comparable<Hlc> {
 
     public Hlc {
         if (millis < 0 || count < 0) {
-            throw new IllegalArgumentException("a hybrid logical clock timestamp must not be negative");
+            throw new IllegalArgumentException(
+                    "a hybrid logical clock timestamp must not be negative");
         }
     }
 
-    /**
-     * Parses the {@code millis.count} format of {@link #toString}.
-     */
+    /** Parses the {@code millis.count} format of {@link #toString}. */
     public static Hlc parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 0) {
-            throw new IllegalArgumentException("invalid timestamp '" + text + "': expected millis.count");
+            throw new IllegalArgumentException(
+                    "invalid timestamp '" + text + "': expected millis.count");
         }
         return new Hlc(
                 Long.parseLong(text.substring(0, dot)), Integer.parseInt(text.substring(dot + 1)));

@@ -3,12 +3,14 @@
 package io.selvedge.model;
 
 /**
- * The public key with which a node authenticates in IKE and TLS, as a DER SubjectPublicKeyInfo (RFC 5280). Peers pin the key from the node's grant, so it never expires.
+ * The public key with which a node authenticates in IKE and TLS, as a DER SubjectPublicKeyInfo (RFC
+ * 5280). Peers pin the key from the node's grant, so it never expires.
  */
 public record IkeKey(Bytes spki) implements Comparable<IkeKey> {
     public IkeKey {
         if (spki.size() < 32) {
-            throw new IllegalArgumentException("public key is too short: " + spki.size() + " bytes");
+            throw new IllegalArgumentException(
+                    "public key is too short: " + spki.size() + " bytes");
         }
     }
 

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The desired state that the operator declared, independent of its source: fabric settings, nodes, Communities and services. The maps are keyed by name, and services by {@code namespace/name}.
+ * The desired state that the operator declared, independent of its source: fabric settings, nodes,
+ * Communities and services. The maps are keyed by name, and services by {@code namespace/name}.
  */
 public record Intent(
         FabricIntent fabric,
@@ -25,9 +26,7 @@ public record Intent(
         services = Collections.unmodifiableSortedMap(new TreeMap<>(services));
     }
 
-    /**
-     * Creates an intent without services.
-     */
+    /** Creates an intent without services. */
     public Intent(
             FabricIntent fabric,
             SortedMap<String, NodeIntent> nodes,
@@ -36,10 +35,14 @@ public record Intent(
     }
 
     /**
-     * The desired state from the {@code Fabric} manifest. Connectors are identified by node name.
-     * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP family
+     * The desired state from the {@code LabFabric} manifest. Connectors are identified by node
+     * name.
+     *
+     * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP
+     *     family
      * @param fabricCidr the range for the nodes' fabric addresses; null lets the authority choose
-     * @param cloud null instead of {@link CloudNetwork#NONE}, for compatibility with existing journals and digests
+     * @param cloud null instead of {@link CloudNetwork#NONE}, for compatibility with existing
+     *     journals and digests
      */
     public record FabricIntent(
             String cluster,
@@ -69,7 +72,7 @@ public record Intent(
 
         public FabricIntent {
             cloud = CloudNetwork.NONE.equals(cloud) ? null : cloud;
-            ports = ConnectorPorts.USUAL.equals(ports) ? null : ports;
+            ports = ConnectorPorts.DEFAULT.equals(ports) ? null : ports;
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
             clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
             serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));
@@ -78,7 +81,8 @@ public record Intent(
     }
 
     /**
-     * A pool of pod addresses that is allocated to nodes in subnets with prefix length {@code maskSize}.
+     * A pool of pod addresses that is allocated to nodes in subnets with prefix length {@code
+     * maskSize}.
      */
     public record PodPool(Cidr cidr, int maskSize) implements Comparable<PodPool> {
         public PodPool {
@@ -98,10 +102,13 @@ public record Intent(
 
     /**
      * The desired state from a {@code Node} manifest.
+     *
      * @param uid empty if the manifest has no UID; the authority then generates and stores one
      * @param site empty if the manifest has no site; the node then forms its own site
-     * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code podCidrs}; Selvedge does not allocate these
-     * @param access null instead of {@link CloudAccess#PODS_ONLY}, for compatibility with existing journals and digests
+     * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
+     *     podCidrs}; Selvedge does not allocate these
+     * @param access null instead of {@link CloudAccess#PODS_ONLY}, for compatibility with existing
+     *     journals and digests
      * @param publicPort see {@link Payload.NodeGrant#publicPort}
      */
     public record NodeIntent(
@@ -116,9 +123,7 @@ public record Intent(
             SortedSet<Cidr> blocks,
             @Nullable CloudAccess access,
             int publicPort) {
-        /**
-         * Creates the intent for a node that uses Selvedge as its CNI plugin.
-         */
+        /** Creates the intent for a node that uses Selvedge as its CNI plugin. */
         public NodeIntent(
                 String name,
                 String uid,
@@ -143,7 +148,7 @@ public record Intent(
         }
 
         public NodeIntent {
-            access = CloudAccess.PODS.equals(access) ? null : access;
+            access = CloudAccess.PODS_ONLY.equals(access) ? null : access;
             roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
             publicAddresses = List.copyOf(publicAddresses);
@@ -151,19 +156,21 @@ public record Intent(
         }
 
         public CloudAccess cloudAccess() {
-            return access == null ? CloudAccess.PODS : access;
+            return access == null ? CloudAccess.PODS_ONLY : access;
         }
 
         /**
-         * Returns whether Calico attaches the node's pods although the Fabric does not declare Calico as its cloud CNI.
+         * Returns whether Calico attaches the node's pods although the Fabric does not declare
+         * Calico as its cloud CNI.
          */
-        public boolean ofCalico() {
+        public boolean usesUndeclaredCalico() {
             return !blocks.isEmpty();
         }
     }
 
     /**
-     * The desired state from a {@code Community} manifest. Members are written as {@code cluster.node}.
+     * The desired state from a {@code Community} manifest. Members are written as {@code
+     * cluster.node}.
      */
     public record CommunityIntent(String name, SortedSet<String> members) {
         public CommunityIntent {
@@ -173,8 +180,10 @@ public record Intent(
 
     /**
      * The desired state of a service and its pods.
+     *
      * @param spec the service without its pods
-     * @param podsByNode the pods by node name; endpoints that run on no node are under the empty name
+     * @param podsByNode the pods by node name; endpoints that run on no node are under the empty
+     *     name
      */
     public record ServiceIntent(
             ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
@@ -191,13 +200,14 @@ public record Intent(
     }
 
     /**
-     * Returns this intent with large services split into {@link ServiceParts}, as they are published.
+     * Returns this intent with large services split into {@link ServiceParts}, as they are
+     * published.
      */
-    public Intent inParts() {
+    public Intent withSplitServices() {
         var parts = new TreeMap<>(services);
         services.forEach((id, service) -> {
-            if (service.pods() > ServiceParts.FIRST) {
-                parts.putAll(ServiceParts.cut(id, service));
+            if (service.pods() > ServiceParts.FIRST_PART_PODS) {
+                parts.putAll(ServiceParts.split(id, service));
             }
         });
         return new Intent(fabric, nodes, communities, parts);

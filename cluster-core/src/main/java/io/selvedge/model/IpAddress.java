@@ -7,18 +7,18 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is parsed as the IPv4 address.
+ * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is
+ * parsed as the IPv4 address.
  */
 public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
     public IpAddress {
         if (bytes.size() != 4 && bytes.size() != 16) {
-            throw new IllegalArgumentException("an IP address must have 4 or 16 bytes, got " + bytes.size());
+            throw new IllegalArgumentException(
+                    "an IP address must have 4 or 16 bytes, got " + bytes.size());
         }
     }
 
-    /**
-     * Parses an IP address literal. Host names are rejected, never resolved.
-     */
+    /** Parses an IP address literal. Host names are rejected, never resolved. */
     public static IpAddress parse(String literal) {
         try {
             return new IpAddress(Bytes.of(InetAddress.ofLiteral(literal).getAddress()));
@@ -40,17 +40,16 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
         return bytes.size() == 16;
     }
 
-    /**
-     * Returns the size of the address in bits: 32 or 128.
-     */
+    /** Returns the size of the address in bits: 32 or 128. */
     public int bits() {
         return bytes.size() * 8;
     }
 
     /**
-     * Returns whether the address is routable, that is, not a loopback, link-local, multicast or wildcard address.
+     * Returns whether the address is routable, that is, not a loopback, link-local, multicast or
+     * wildcard address.
      */
-    public boolean isOfUseToOthers() {
+    public boolean isRoutable() {
         var inet = toInetAddress();
         return !inet.isLoopbackAddress()
                 && !inet.isLinkLocalAddress()

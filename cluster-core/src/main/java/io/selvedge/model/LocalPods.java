@@ -8,8 +8,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A record in which a node lists the service pods that it actually runs and corrects outdated data from the Kubernetes API. It overrides the API only for the pods that it lists, so an old record from an unresponsive node cannot hide newer pods.
- * @param unheard whether the node has been disconnected for so long that Kubernetes is assumed to consider it down
+ * A record in which a node lists the service pods that it actually runs and corrects outdated data
+ * from the Kubernetes API. It overrides the API only for the pods that it lists, so an old record
+ * from an unresponsive node cannot hide newer pods.
+ *
+ * @param unheard whether the node has been disconnected for so long that Kubernetes is assumed to
+ *     consider it down
  */
 public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Payload {
     public static final LocalPods NONE = new LocalPods(new TreeSet<>(), false);
@@ -18,34 +22,29 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
         entries = Collections.unmodifiableSortedSet(new TreeSet<>(entries));
     }
 
-    /**
-     * The state of a pod as reported by its node, which can override the Kubernetes API.
-     */
+    /** The state of a pod as reported by its node, which can override the Kubernetes API. */
     public enum Claim {
-        /**
-         * The pod is running. Its readiness is taken from the Kubernetes API.
-         */
+        /** The pod is running. Its readiness is taken from the Kubernetes API. */
         RUNNING,
         READY,
         UNREADY,
-        /**
-         * No pod with this name is running at this address.
-         */
+        /** No pod with this name is running at this address. */
         GONE
     }
 
     /**
-     * The reported state of one pod address for one service. The natural order is consistent with {@code equals}, so sorted sets of entries are equal only if all fields match.
+     * The reported state of one pod address for one service. The natural order is consistent with
+     * {@code equals}, so sorted sets of entries are equal only if all fields match.
+     *
      * @param service the service, as {@code namespace/name}
-     * @param basis the service version on which the claim is based; data from the Kubernetes API takes precedence only once it has a newer version
+     * @param basis the service version on which the claim is based; data from the Kubernetes API
+     *     takes precedence only once it has a newer version
      * @param since the time of the claim, in seconds of the node's wall clock
      */
     public record Entry(
             String service, String pod, IpAddress address, Claim claim, Version basis, long since)
             implements Comparable<Entry> {
-        /**
-         * Orders entries by service, pod and address, ignoring the reported state.
-         */
+        /** Orders entries by service, pod and address, ignoring the reported state. */
         public static final Comparator<Entry> BY_POD =
                 Comparator.comparing(Entry::service)
                         .thenComparing(Entry::pod)

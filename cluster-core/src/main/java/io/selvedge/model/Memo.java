@@ -8,30 +8,32 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Caches the latest result for each name and recomputes it only when its input changes. Suits many items of which few change between rounds. Not thread-safe.
- * @param <I> everything that a result depends on; must be immutable and cheaper to compare than to process
+ * Caches the latest result for each name and recomputes it only when its input changes. Suits many
+ * items of which few change between rounds. Not thread-safe.
+ *
+ * @param <I> everything that a result depends on; must be immutable and cheaper to compare than to
+ *     process
  */
 public final class Memo<I, O> {
-    private final Map<String, Made<I, O>> made = new HashMap<>();
+    private final Map<String, Entry<I, O>> entries = new HashMap<>();
 
-    private record Made<I, O>(I of, O result) {}
+    private record Entry<I, O>(I of, O result) {}
 
     /**
-     * Returns the cached result for the name if its input is unchanged, and otherwise computes and caches a new result.
+     * Returns the cached result for the name if its input is unchanged, and otherwise computes and
+     * caches a new result.
      */
-    public O get(String name, I input, Supplier<O> make) {
-        var known = made.get(name);
-        var result = known != null && known.of().equals(input) ? known.result() : make.get();
-        made.put(
+    public O get(String name, I input, Supplier<O> compute) {
+        var cached = entries.get(name);
+        var result = cached != null && cached.of().equals(input) ? cached.result() : compute.get();
+        entries.put(
                 name,
-                new Made<>(input, result)); // Also if equal, so that the old input can be freed.
+                new Entry<>(input, result)); // Also if equal, so that the old input can be freed.
         return result;
     }
 
-    /**
-     * Evicts all entries except those with the given names.
-     */
+    /** Evicts all entries except those with the given names. */
     public void retain(Set<String> names) {
-        made.keySet().retainAll(names);
+        entries.keySet().retainAll(names);
     }
 }

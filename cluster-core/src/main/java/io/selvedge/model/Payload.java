@@ -14,9 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The content of a record. All implementations are immutable, and their collections are sorted.
- */
+/** The content of a record. All implementations are immutable, and their collections are sorted. */
 public sealed interface Payload
         permits Payload.FabricSettings,
                 Payload.NodeGrant,
@@ -35,9 +33,12 @@ public sealed interface Payload
 
     /**
      * The fabric-wide settings, published by the authority. A fabric has exactly one such record.
+     *
      * @param connectors the connectors, with the public addresses at which edges first contact them
      * @param mtu the MTU of pods and tunnels, in bytes
-     * @param lanKey the legacy key of {@value #LAN_KEY_SIZE} bytes with which older nodes encrypt LAN announcements. Authorities no longer generate it, because records are readable by all nodes and in backups.
+     * @param lanKey the legacy key of {@value #LAN_KEY_SIZE} bytes with which older nodes encrypt
+     *     LAN announcements. Authorities no longer generate it, because records are readable by all
+     *     nodes and in backups.
      */
     record FabricSettings(
             String cluster,
@@ -65,9 +66,7 @@ public sealed interface Payload
             connectors = Collections.unmodifiableSortedMap(copy);
         }
 
-        /**
-         * Creates settings with the default connector ports.
-         */
+        /** Creates settings with the default connector ports. */
         public FabricSettings(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -86,12 +85,10 @@ public sealed interface Payload
                     mtu,
                     lanKey,
                     cloud,
-                    ConnectorPorts.USUAL);
+                    ConnectorPorts.DEFAULT);
         }
 
-        /**
-         * Creates settings without a LAN key, for a cloud that consists only of connectors.
-         */
+        /** Creates settings without a LAN key, for a cloud that consists only of connectors. */
         public FabricSettings(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -110,23 +107,17 @@ public sealed interface Payload
                     CloudNetwork.NONE);
         }
 
-        /**
-         * Returns whether the fabric has more than one connector, so that failover is possible.
-         */
+        /** Returns whether the fabric has more than one connector, so that failover is possible. */
         public boolean hasStandby() {
             return connectors.size() > 1;
         }
 
-        /**
-         * Returns whether the fabric uses IPv6 for pod addresses or fabric addresses.
-         */
+        /** Returns whether the fabric uses IPv6 for pod addresses or fabric addresses. */
         public boolean hasV6() {
             return fabricCidr.isV6() || clusterCidrs.stream().anyMatch(Cidr::isV6);
         }
 
-        /**
-         * Omits the LAN key, which must not appear in logs.
-         */
+        /** Omits the LAN key, which must not appear in logs. */
         @Override
         public String toString() {
             return "FabricSettings[%s, %s, %s, %s, connectors %s, mtu %d]"
@@ -140,13 +131,21 @@ public sealed interface Payload
     }
 
     /**
-     * Admits a node to the fabric and defines its roles, addresses and keys. The subject of the record is the node.
-     * @param site the node's site; it comes only from the grant and is never inferred from the network
-     * @param publicAddresses the underlay addresses that an operator annotated as publicly reachable
+     * Admits a node to the fabric and defines its roles, addresses and keys. The subject of the
+     * record is the node.
+     *
+     * @param site the node's site; it comes only from the grant and is never inferred from the
+     *     network
+     * @param publicAddresses the underlay addresses that an operator annotated as publicly
+     *     reachable
      * @param communities the names of the Communities that the node may be a member of
-     * @param backbone nodes in other sites to which this node maintains a control-only tunnel, so that sites without a common Community still exchange records; their grants list this node too
-     * @param possession the proof that the owner of both keys allows the writer to grant them; empty if there is no proof
-     * @param publicPort the UDP port on the public addresses that is forwarded to the node's port 4500; 0 for the standard IKE ports
+     * @param backbone nodes in other sites to which this node maintains a control-only tunnel, so
+     *     that sites without a common Community still exchange records; their grants list this node
+     *     too
+     * @param possession the proof that the owner of both keys allows the writer to grant them;
+     *     empty if there is no proof
+     * @param publicPort the UDP port on the public addresses that is forwarded to the node's port
+     *     4500; 0 for the standard IKE ports
      */
     record NodeGrant(
             String name,
@@ -175,9 +174,7 @@ public sealed interface Payload
             backbone = sorted(backbone);
         }
 
-        /**
-         * Creates a grant without a proof of possession.
-         */
+        /** Creates a grant without a proof of possession. */
         public NodeGrant(
                 String name,
                 SortedSet<Role> roles,
@@ -205,7 +202,7 @@ public sealed interface Payload
                     recordKey,
                     ikeKey,
                     Bytes.EMPTY,
-                    CloudAccess.PODS,
+                    CloudAccess.PODS_ONLY,
                     0);
         }
 
@@ -214,28 +211,29 @@ public sealed interface Payload
         }
 
         /**
-         * Returns whether traffic between the two nodes is blocked, because one is an edge that denies cloud access and the other is in the cloud.
+         * Returns whether traffic between the two nodes is blocked, because one is an edge that
+         * denies cloud access and the other is in the cloud.
          */
-        public boolean isClosedTo(NodeGrant other) {
+        public boolean isIsolatedFrom(NodeGrant other) {
             return isEdge() != other.isEdge() && (access.denied() || other.access.denied());
         }
 
-        /**
-         * Returns whether the node can host the authority. Edges and cloud agents cannot.
-         */
+        /** Returns whether the node can host the authority. Edges and cloud agents cannot. */
         public boolean hasAuthority() {
             return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));
         }
 
         /**
-         * Returns whether the node is a connector or can host the authority. Such nodes act for many other nodes and therefore have higher rate limits.
+         * Returns whether the node is a connector or can host the authority. Such nodes act for
+         * many other nodes and therefore have higher rate limits.
          */
-        public boolean isHub() {
+        public boolean isConnectorOrAuthority() {
             return hasAuthority() || isConnector();
         }
 
         /**
-         * Returns whether the node is an edge that relays traffic within its Communities when no connector is available.
+         * Returns whether the node is an edge that relays traffic within its Communities when no
+         * connector is available.
          */
         public boolean isRelay() {
             return isEdge() && roles.contains(Role.RELAY);
@@ -252,7 +250,8 @@ public sealed interface Payload
     }
 
     /**
-     * A group of nodes whose members may all communicate with each other. The UID of the record's subject is the Community name.
+     * A group of nodes whose members may all communicate with each other. The UID of the record's
+     * subject is the Community name.
      */
     record Community(String name, SortedSet<Subject> members) implements Payload {
         public Community {
@@ -267,6 +266,7 @@ public sealed interface Payload
 
     /**
      * A record in which a node publishes the addresses and port on which its IKE daemon listens.
+     *
      * @param addresses the node's underlay addresses, at most {@value #MAX_ADDRESSES}
      * @param port the IKE port; 500 implies 4500 for NAT traversal (RFC 7296)
      */
@@ -290,7 +290,8 @@ public sealed interface Payload
     }
 
     /**
-     * A record in which a connector publishes the source address and port that it observes for a node, after any NAT.
+     * A record in which a connector publishes the source address and port that it observes for a
+     * node, after any NAT.
      */
     record Observation(IpAddress address, int port, boolean behindNat) implements Payload {
         @Override
@@ -301,16 +302,15 @@ public sealed interface Payload
 
     /**
      * Permanently revokes a record key. A revocation never expires and cannot be undone.
+     *
      * @param holder the node that was removed together with the key; null if no node was removed
      */
     record Revocation(RecordKey revoked, String reason, @Nullable Holder holder)
             implements Payload {
-        private static final Pattern OF_NODE =
+        private static final Pattern NODE_REMOVED_REASON =
                 Pattern.compile("node ([^\\s/]+) is no longer wanted");
 
-        /**
-         * The node that owned a revoked key, and its fabric address, which is never reused.
-         */
+        /** The node that owned a revoked key, and its fabric address, which is never reused. */
         public record Holder(Subject node, IpAddress fabricAddress) {}
 
         public Revocation(RecordKey revoked, String reason) {
@@ -318,15 +318,14 @@ public sealed interface Payload
         }
 
         /**
-         * Creates the revocation for a removed node. The node's grant is deleted, so an authority that has lost its state can recover the node's name and address only from this record.
+         * Creates the revocation for a removed node. The node's grant is deleted, so an authority
+         * that has lost its state can recover the node's name and address only from this record.
          */
         public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
-        /**
-         * Omits a null holder, so that the text matches what existing journals contain.
-         */
+        /** Omits a null holder, so that the text matches what existing journals contain. */
         @Override
         public String toString() {
             return "Revocation[revoked=%s, reason=%s%s]"
@@ -337,8 +336,8 @@ public sealed interface Payload
          * Returns the name of the removed node, if the key was revoked because of a node removal.
          */
         public Optional<String> node() {
-            var said = OF_NODE.matcher(reason);
-            return said.matches() ? Optional.of(said.group(1)) : Optional.empty();
+            var matcher = NODE_REMOVED_REASON.matcher(reason);
+            return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
         }
 
         @Override
@@ -348,14 +347,14 @@ public sealed interface Payload
     }
 
     /**
-     * Lists the authorities that the fabric trusts, signed by the offline root key. Only one bundle is in effect at a time. It contains at most {@value #MAX_AUTHORITIES} distinct authorities, sorted by key.
+     * Lists the authorities that the fabric trusts, signed by the offline root key. Only one bundle
+     * is in effect at a time. It contains at most {@value #MAX_AUTHORITIES} distinct authorities,
+     * sorted by key.
      */
     record TrustBundle(List<Authority> authorities) implements Payload {
         public static final int MAX_AUTHORITIES = 64;
 
-        /**
-         * An authority's signing key and the constraints on what it may publish.
-         */
+        /** An authority's signing key and the constraints on what it may publish. */
         public record Authority(RecordKey key, AuthorityConstraints limits) {}
 
         public TrustBundle {
@@ -367,7 +366,8 @@ public sealed interface Payload
                                 .formatted(MAX_AUTHORITIES, authorities.size()));
             }
             if (authorities.stream().map(Authority::key).distinct().count() < authorities.size()) {
-                throw new IllegalArgumentException("a trust bundle must not list the same authority twice");
+                throw new IllegalArgumentException(
+                        "a trust bundle must not list the same authority twice");
             }
         }
 
@@ -378,8 +378,11 @@ public sealed interface Payload
     }
 
     /**
-     * One slice of an authority's list of its live records in a scope. A record that the authority published in the scope up to this publication is deleted if no slice lists it.
-     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each and at most {@value #MAX_LIVE} per slice
+     * One slice of an authority's list of its live records in a scope. A record that the authority
+     * published in the scope up to this publication is deleted if no slice lists it.
+     *
+     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each
+     *     and at most {@value #MAX_LIVE} per slice
      */
     record Roster(long publication, int slice, int slices, SortedSet<Bytes> live)
             implements Payload {
@@ -401,7 +404,8 @@ public sealed interface Payload
                                 .formatted(MAX_LIVE, live.size()));
             }
             if (live.stream().anyMatch(hash -> hash.size() != HASH_SIZE)) {
-                throw new IllegalArgumentException("each roster hash must have " + HASH_SIZE + " bytes");
+                throw new IllegalArgumentException(
+                        "each roster hash must have " + HASH_SIZE + " bytes");
             }
         }
 

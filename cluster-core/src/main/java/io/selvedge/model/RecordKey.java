@@ -3,12 +3,15 @@
 package io.selvedge.model;
 
 /**
- * The 32-byte Ed25519 public key (RFC 8032) that verifies a writer's records. The key also identifies the writer, so a record can be verified before the writer's grant is known. It is separate from the node's {@link IkeKey}.
+ * The 32-byte Ed25519 public key (RFC 8032) that verifies a writer's records. The key also
+ * identifies the writer, so a record can be verified before the writer's grant is known. It is
+ * separate from the node's {@link IkeKey}.
  */
 public record RecordKey(Bytes bytes) implements Comparable<RecordKey> {
     public RecordKey {
         if (bytes.size() != 32) {
-            throw new IllegalArgumentException("an Ed25519 key must have 32 bytes, got " + bytes.size());
+            throw new IllegalArgumentException(
+                    "an Ed25519 key must have 32 bytes, got " + bytes.size());
         }
     }
 

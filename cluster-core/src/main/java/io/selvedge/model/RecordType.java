@@ -3,7 +3,8 @@
 package io.selvedge.model;
 
 /**
- * The type of a record, identified by its number on the wire. Numbers are never reused. Records of an unknown type are stored and forwarded unchanged.
+ * The type of a record, identified by its number on the wire. Numbers are never reused. Records of
+ * an unknown type are stored and forwarded unchanged.
  */
 public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType FABRIC_SETTINGS = new RecordType(1);
@@ -16,9 +17,9 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType ROSTER = new RecordType(8);
     public static final RecordType SERVICE_SPEC = new RecordType(9);
     public static final RecordType LOCAL_PODS = new RecordType(10);
-    public static final RecordType LINKS = new RecordType(11);
-    public static final RecordType HELD_CONNECTORS = new RecordType(12);
-    public static final RecordType MAPPING = new RecordType(13);
+    public static final RecordType PEER_LATENCIES = new RecordType(11);
+    public static final RecordType ACTIVE_CONNECTORS = new RecordType(12);
+    public static final RecordType NAT_MAPPING = new RecordType(13);
 
     @Override
     public int compareTo(RecordType other) {

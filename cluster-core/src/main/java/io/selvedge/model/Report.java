@@ -8,12 +8,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decision or observation that a node sends to the authority to be journaled. Each report uses one of the node's sequence numbers. A {@link Gap} uses the numbers of all the reports that it replaces.
+ * A decision or observation that a node sends to the authority to be journaled. Each report uses
+ * one of the node's sequence numbers. A {@link Gap} uses the numbers of all the reports that it
+ * replaces.
  */
 public sealed interface Report {
-    /**
-     * The priority of a report. Telemetry is dropped first when space runs out.
-     */
+    /** The priority of a report. Telemetry is dropped first when space runs out. */
     enum Weight {
         DECISION,
         TELEMETRY
@@ -23,34 +23,33 @@ public sealed interface Report {
         return Weight.DECISION;
     }
 
-    /**
-     * Returns how many sequence numbers this report uses.
-     */
+    /** Returns how many sequence numbers this report uses. */
     default long numbers() {
         return 1;
     }
 
     /**
-     * Reports that the node process started. Reports that the previous process had not yet written to disk are lost.
+     * Reports that the node process started. Reports that the previous process had not yet written
+     * to disk are lost.
      */
     record Started(Cause cause) implements Report {}
 
     /**
      * Reports that changed records resulted in a new plan for the node.
+     *
      * @param added the number of resources and peers added to the plan
      * @param removed the number of resources and peers removed from the plan
      */
     record PlanChanged(int added, int removed, Cause cause) implements Report {
         public PlanChanged {
             if (added < 0 || removed < 0) {
-                throw new IllegalArgumentException("the counts of added and removed items must not be negative");
+                throw new IllegalArgumentException(
+                        "the counts of added and removed items must not be negative");
             }
         }
     }
 
-    /**
-     * Reports a state change of a tunnel, as observed by one of its two nodes.
-     */
+    /** Reports a state change of a tunnel, as observed by one of its two nodes. */
     record Tunnel(Subject peer, Stage stage, Way way, Cause cause) implements Report {
         @Override
         public Weight weight() {
@@ -59,9 +58,13 @@ public sealed interface Report {
     }
 
     /**
-     * Lists all peers in the node's plan within a range of subjects. Any other previously reported tunnel in the range has been removed, even if the report of its removal was lost. Each inventory is valid independently of the others.
+     * Lists all peers in the node's plan within a range of subjects. Any other previously reported
+     * tunnel in the range has been removed, even if the report of its removal was lost. Each
+     * inventory is valid independently of the others.
+     *
      * @param after the exclusive lower bound of the range; null if unbounded
-     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code peers}
+     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
+     *     peers}
      */
     record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
             implements Report {
@@ -71,13 +74,15 @@ public sealed interface Report {
             peers = Collections.unmodifiableSortedSet(new TreeSet<>(peers));
             if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
                 throw new IllegalArgumentException(
-                        ("an inventory can list at most %d peers, and only the last" + " inventory may be empty")
+                        ("an inventory can list at most %d peers, and only the last"
+                                        + " inventory may be empty")
                                 .formatted(PEERS_MAX));
             }
         }
 
         /**
-         * Returns whether the peer is within this inventory's range but not listed, and therefore not in the node's plan.
+         * Returns whether the peer is within this inventory's range but not listed, and therefore
+         * not in the node's plan.
          */
         public boolean lacks(Subject peer) {
             return (after == null || after.compareTo(peer) < 0)
@@ -86,41 +91,25 @@ public sealed interface Report {
         }
     }
 
-    /**
-     * The lifecycle events of a tunnel.
-     */
+    /** The lifecycle events of a tunnel. */
     enum Stage {
         PLANNED,
-        /**
-         * The tunnel is healthy on its own path, without a relay.
-         */
+        /** The tunnel is healthy on its own path, without a relay. */
         ESTABLISHED,
-        /**
-         * Traffic to the peer flows through the relay.
-         */
+        /** Traffic to the peer flows through the relay. */
         RELAYED,
-        /**
-         * No path to the peer is healthy.
-         */
+        /** No path to the peer is healthy. */
         LOST,
-        /**
-         * Traffic switched to another path, or the peer's address changed.
-         */
+        /** Traffic switched to another path, or the peer's address changed. */
         MOVED,
         REKEYED,
-        /**
-         * The peer or this node rejected the tunnel.
-         */
+        /** The peer or this node rejected the tunnel. */
         REFUSED,
-        /**
-         * The tunnel was removed from the plan.
-         */
+        /** The tunnel was removed from the plan. */
         REMOVED
     }
 
-    /**
-     * The path that packets to the peer take after the reported event.
-     */
+    /** The path that packets to the peer take after the reported event. */
     enum Way {
         DIRECT,
         LAN,
@@ -130,13 +119,16 @@ public sealed interface Report {
 
     /**
      * Reports that the node rejected a record or datagram that it received.
+     *
      * @param from the address or subject of the sender
      * @param times the number of occurrences since the same rejection was last reported
      */
     record RecordRefused(String from, int times, Cause cause) implements Report {
         public RecordRefused {
             if (times < 1 || from.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("a rejection report needs a count of at least 1 and a sender name" + " within the length limit");
+                throw new IllegalArgumentException(
+                        "a rejection report needs a count of at least 1 and a sender name"
+                                + " within the length limit");
             }
         }
 
@@ -147,18 +139,22 @@ public sealed interface Report {
     }
 
     /**
-     * Reports that something else modified the host's configuration and that the node restored it to match the plan.
+     * Reports that something else modified the host's configuration and that the node restored it
+     * to match the plan.
      */
     record DriftHealed(String driver, int operations, Cause cause) implements Report {
         public DriftHealed {
             if (operations < 1 || driver.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("a drift report needs at least 1 operation and a driver name within" + " the length limit");
+                throw new IllegalArgumentException(
+                        "a drift report needs at least 1 operation and a driver name within"
+                                + " the length limit");
             }
         }
     }
 
     /**
      * Reports that a fault occurred on the node's host, or that it was resolved.
+     *
      * @param part the node component that reports the fault
      * @param mended whether the fault has been resolved
      * @param cause the description of the fault
@@ -166,14 +162,17 @@ public sealed interface Report {
     record Fault(String part, boolean mended, Cause cause) implements Report {
         public Fault {
             if (part.isBlank() || part.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("a fault report needs a non-blank component name within the length limit");
+                throw new IllegalArgumentException(
+                        "a fault report needs a non-blank component name within the length limit");
             }
         }
     }
 
     /**
      * A placeholder for reports that were dropped or lost and will never be delivered.
-     * @param numbers the number of missing reports; after a disk loss, the number known to be lost, or 1
+     *
+     * @param numbers the number of missing reports; after a disk loss, the number known to be lost,
+     *     or 1
      * @param since a time at or before the first missing report
      */
     record Gap(Why why, long numbers, Hlc since) implements Report {
@@ -183,23 +182,15 @@ public sealed interface Report {
             }
         }
 
-        /**
-         * The reason why reports are missing.
-         */
+        /** The reason why reports are missing. */
         public enum Why {
-            /**
-             * The outbox was full, and other reports had higher priority.
-             */
+            /** The outbox was full, and other reports had higher priority. */
             NO_ROOM,
-            /**
-             * The disk was new, a crash left a partial write, or the data was corrupt.
-             */
+            /** The disk was new, a crash left a partial write, or the data was corrupt. */
             DISK
         }
     }
 
-    /**
-     * A report of a type from a newer version, preserved as raw bytes.
-     */
+    /** A report of a type from a newer version, preserved as raw bytes. */
     record Unknown(Bytes raw) implements Report {}
 }

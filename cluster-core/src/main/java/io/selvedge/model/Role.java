@@ -10,12 +10,11 @@ public enum Role {
     CONNECTOR,
     EDGE,
 
-    /**
-     * A cloud agent: its pods belong to the cloud network, but it does not host the authority.
-     */
+    /** A cloud agent: its pods belong to the cloud network, but it does not host the authority. */
     AGENT,
     /**
-     * An edge that is trusted to relay the traffic of its Communities when no connector is available.
+     * An edge that is trusted to relay the traffic of its Communities when no connector is
+     * available.
      */
     RELAY;
 

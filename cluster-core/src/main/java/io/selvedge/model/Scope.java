@@ -6,12 +6,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A unit of replication that determines which nodes store a record. Nodes subscribe to scopes and compare one digest per scope.
+ * A unit of replication that determines which nodes store a record. Nodes subscribe to scopes and
+ * compare one digest per scope.
  */
 public sealed interface Scope extends Comparable<Scope> {
-    /**
-     * The scope for the trust bundle, settings and revocations. Every node replicates it.
-     */
+    /** The scope for the trust bundle, settings and revocations. Every node replicates it. */
     record Fabric() implements Scope {
         @Override
         public String toString() {
@@ -19,9 +18,7 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /**
-     * The scope that the nodes of one site replicate.
-     */
+    /** The scope that the nodes of one site replicate. */
     record Site(String name) implements Scope {
         @Override
         public String toString() {
@@ -29,9 +26,7 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /**
-     * The scope that the members of the named Community replicate.
-     */
+    /** The scope that the members of the named Community replicate. */
     record OfCommunity(String name) implements Scope {
         @Override
         public String toString() {
@@ -40,24 +35,27 @@ public sealed interface Scope extends Comparable<Scope> {
     }
 
     /**
-     * The scope of one of the service {@link #SHARDS}, which all nodes replicate. Older versions used one scope per service, named {@code namespace/name}; such scopes remain on cloud nodes.
+     * The scope of one of the service {@link #SHARDS}, which all nodes replicate. Older versions
+     * used one scope per service, named {@code namespace/name}; such scopes remain on cloud nodes.
      */
     record OfService(String name) implements Scope {
         /**
-         * The service shards. There are enough that a change requires little rehashing, and few enough to announce them all in one datagram.
+         * The service shards. There are enough that a change requires little rehashing, and few
+         * enough to announce them all in one datagram.
          */
-        public static final List<OfService> SHELVES =
-                IntStream.range(0, 32).mapToObj(shelf -> new OfService("#" + shelf)).toList();
+        public static final List<OfService> SHARDS =
+                IntStream.range(0, 32).mapToObj(shard -> new OfService("#" + shard)).toList();
 
         /**
-         * Returns the number of the shard that stores all parts of the service with the given {@code namespace/name}.
+         * Returns the number of the shard that stores all parts of the service with the given
+         * {@code namespace/name}.
          */
-        public static int shelf(String service) {
-            return Math.floorMod(ServiceParts.serviceOf(service).hashCode(), SHELVES.size());
+        public static int shard(String service) {
+            return Math.floorMod(ServiceParts.serviceOf(service).hashCode(), SHARDS.size());
         }
 
         public static OfService of(String service) {
-            return SHELVES.get(shelf(service));
+            return SHARDS.get(shard(service));
         }
 
         @Override
@@ -67,7 +65,8 @@ public sealed interface Scope extends Comparable<Scope> {
     }
 
     /**
-     * The scope for records about one node. The node and the peers that may communicate with it replicate it.
+     * The scope for records about one node. The node and the peers that may communicate with it
+     * replicate it.
      */
     record OfNode(Subject node) implements Scope {
         @Override
@@ -76,8 +75,8 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    default boolean isShelf() {
-        return this instanceof OfService && OfService.SHELVES.contains(this);
+    default boolean isServiceShard() {
+        return this instanceof OfService && OfService.SHARDS.contains(this);
     }
 
     static Scope parse(String text) {
@@ -95,7 +94,8 @@ public sealed interface Scope extends Comparable<Scope> {
     }
 
     /**
-     * Orders scopes by their string form. Avoids building the strings for node and service scopes, of which there can be thousands.
+     * Orders scopes by their string form. Avoids building the strings for node and service scopes,
+     * of which there can be thousands.
      */
     @Override
     default int compareTo(Scope other) {

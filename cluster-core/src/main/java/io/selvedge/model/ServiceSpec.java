@@ -15,10 +15,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Kubernetes Service and its endpoints, as last read from the Kubernetes API. Each node reports in {@link LocalPods} whether its pods still exist and at which addresses. A service with many endpoints is published in parts that differ only in their endpoints.
+ * A Kubernetes Service and its endpoints, as last read from the Kubernetes API. Each node reports
+ * in {@link LocalPods} whether its pods still exist and at which addresses. A service with many
+ * endpoints is published in parts that differ only in their endpoints.
+ *
  * @param clusterIps at most one address per IP family; empty for a headless service
  * @param affinitySeconds the session affinity timeout; 0 disables session affinity
- * @param more optional settings; null instead of {@link Options#DEFAULT}, for compatibility with existing journals
+ * @param more optional settings; null instead of {@link Options#DEFAULT}, for compatibility with
+ *     existing journals
  */
 public record ServiceSpec(
         String namespace,
@@ -35,16 +39,14 @@ public record ServiceSpec(
         clusterIps = List.copyOf(clusterIps);
         ports = Collections.unmodifiableSortedSet(new TreeSet<>(ports));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
-        more = Options.PLAIN.equals(more) ? null : more;
+        more = Options.DEFAULT.equals(more) ? null : more;
         if (affinitySeconds < 0) {
             throw new IllegalArgumentException("the session affinity timeout must not be negative");
         }
     }
 
-    /**
-     * Returns the tombstone for a deleted service, which has no addresses, ports or pods.
-     */
-    public static ServiceSpec gone(String namespace, String name) {
+    /** Returns the tombstone for a deleted service, which has no addresses, ports or pods. */
+    public static ServiceSpec tombstone(String namespace, String name) {
         return new ServiceSpec(
                 namespace,
                 name,
@@ -56,18 +58,16 @@ public record ServiceSpec(
                 null);
     }
 
-    /**
-     * Returns the service's {@code namespace/name}.
-     */
+    /** Returns the service's {@code namespace/name}. */
     public String id() {
         return namespace + "/" + name;
     }
 
     public Options options() {
-        return more == null ? Options.PLAIN : more;
+        return more == null ? Options.DEFAULT : more;
     }
 
-    public ServiceSpec withPods(Collection<Pod> others) {
+    public ServiceSpec withPods(Collection<Pod> newPods) {
         return new ServiceSpec(
                 namespace,
                 name,
@@ -75,13 +75,13 @@ public record ServiceSpec(
                 ports,
                 affinitySeconds,
                 distribution,
-                new TreeSet<>(others),
+                new TreeSet<>(newPods),
                 more);
     }
 
-    public ServiceSpec reachedBy(List<IpAddress> addresses, SortedSet<Port> by) {
+    public ServiceSpec withFrontend(List<IpAddress> addresses, SortedSet<Port> newPorts) {
         return new ServiceSpec(
-                namespace, name, addresses, by, affinitySeconds, distribution, pods, more);
+                namespace, name, addresses, newPorts, affinitySeconds, distribution, pods, more);
     }
 
     @Override
@@ -89,9 +89,7 @@ public record ServiceSpec(
         return RecordType.SERVICE_SPEC;
     }
 
-    /**
-     * Returns the format that existing journals contain, which must not change.
-     */
+    /** Returns the format that existing journals contain, which must not change. */
     @Override
     public String toString() {
         return "ServiceSpec[namespace=%s, name=%s, clusterIps=%s, ports=%s, affinitySeconds=%d, distribution=%s, pods=%s%s]"
@@ -110,17 +108,11 @@ public record ServiceSpec(
         return value == null ? "" : ", " + name + "=" + value;
     }
 
-    /**
-     * The policy for distributing connections over the pods of a service.
-     */
+    /** The policy for distributing connections over the pods of a service. */
     public enum Distribution {
-        /**
-         * Prefers the pods closest to the client, according to {@link Options#nearness}.
-         */
+        /** Prefers the pods closest to the client, according to {@link Options#nearness}. */
         NEAREST,
-        /**
-         * Distributes connections evenly, or according to the pods' topology hints (KEP-3015).
-         */
+        /** Distributes connections evenly, or according to the pods' topology hints (KEP-3015). */
         EVEN;
 
         @Override
@@ -129,9 +121,7 @@ public record ServiceSpec(
         }
     }
 
-    /**
-     * A topology level that a client and a pod can share, from narrowest to widest.
-     */
+    /** A topology level that a client and a pod can share, from narrowest to widest. */
     public enum Nearness {
         NODE,
         SITE,
@@ -147,10 +137,13 @@ public record ServiceSpec(
 
     /**
      * The optional settings of a service.
-     * @param selector the label selector for its pods; empty if the endpoints are managed externally
+     *
+     * @param selector the label selector for its pods; empty if the endpoints are managed
+     *     externally
      * @param nearness the topology levels in which to search for pods, in order; empty for all five
      * @param internalLocal whether the ClusterIP routes only to pods on the client's node
-     * @param externalLocal whether a NodePort routes clients outside the cluster only to pods on the receiving node
+     * @param externalLocal whether a NodePort routes clients outside the cluster only to pods on
+     *     the receiving node
      * @param unreadyServe the value of {@code publishNotReadyAddresses}
      * @param externalName the DNS name for which the service is an alias; otherwise empty
      * @param global whether the service also has DNS names in the zone {@code global}
@@ -163,7 +156,7 @@ public record ServiceSpec(
             boolean unreadyServe,
             String externalName,
             boolean global) {
-        public static final Options PLAIN =
+        public static final Options DEFAULT =
                 new Options(new TreeMap<>(), List.of(), false, false, false, "", false);
 
         public Options {
@@ -174,6 +167,7 @@ public record ServiceSpec(
 
     /**
      * A port of a Kubernetes Service.
+     *
      * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}
      * @param nodePort the NodePort, or 0 if there is none
      */
@@ -192,24 +186,23 @@ public record ServiceSpec(
         }
     }
 
-    /**
-     * The readiness of a pod to accept connections (KEP-1672).
-     */
+    /** The readiness of a pod to accept connections (KEP-1672). */
     public enum Condition {
         READY,
-        /**
-         * The pod is terminating and receives connections only if no other pod is ready.
-         */
+        /** The pod is terminating and receives connections only if no other pod is ready. */
         DRAINING,
         UNREADY
     }
 
     /**
-     * One endpoint address of a service, usually that of a pod. The natural order is consistent with {@code equals}, so sorted sets of endpoints are equal only if all fields match.
+     * One endpoint address of a service, usually that of a pod. The natural order is consistent
+     * with {@code equals}, so sorted sets of endpoints are equal only if all fields match.
+     *
      * @param node null if the endpoint does not run on a fabric node
      * @param name the pod name; empty if the endpoint is not a pod
      * @param address null if the pod's node reports the address
-     * @param more optional attributes; null instead of {@link Traits#DEFAULT}, for compatibility with existing journals
+     * @param more optional attributes; null instead of {@link Traits#DEFAULT}, for compatibility
+     *     with existing journals
      */
     public record Pod(
             @Nullable Subject node, String name, @Nullable IpAddress address, @Nullable Traits more)
@@ -224,19 +217,20 @@ public record ServiceSpec(
                                 Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()));
 
         public Pod {
-            more = Traits.PLAIN.equals(more) ? null : more;
+            more = Traits.DEFAULT.equals(more) ? null : more;
         }
 
         public Traits traits() {
-            return more == null ? Traits.PLAIN : more;
+            return more == null ? Traits.DEFAULT : more;
         }
 
-        public Pod on(@Nullable Subject other) {
+        public Pod withNode(@Nullable Subject other) {
             return new Pod(other, name, address, more);
         }
 
         /**
-         * Returns this pod's target port for a service port, or 0 if the pod does not serve that port.
+         * Returns this pod's target port for a service port, or 0 if the pod does not serve that
+         * port.
          */
         public int target(Port port) {
             return traits().targets().getOrDefault(port.name(), port.targetPort());
@@ -259,8 +253,10 @@ public record ServiceSpec(
 
     /**
      * The attributes of a pod from its EndpointSlice. Strings are empty if unset.
+     *
      * @param forNodes the node names from the pod's topology hints
-     * @param targets the target ports, by service port name, that differ from those of the service's other pods
+     * @param targets the target ports, by service port name, that differ from those of the
+     *     service's other pods
      */
     public record Traits(
             Condition condition,
@@ -269,7 +265,7 @@ public record ServiceSpec(
             List<String> forNodes,
             List<String> forZones,
             SortedMap<String, Integer> targets) {
-        public static final Traits PLAIN =
+        public static final Traits DEFAULT =
                 new Traits(
                         Condition.READY,
                         "",
@@ -287,16 +283,16 @@ public record ServiceSpec(
                             : Collections.unmodifiableSortedMap(new TreeMap<>(targets));
         }
 
-        public Traits in(Condition other) {
+        public Traits withCondition(Condition other) {
             return new Traits(other, zone, hostname, forNodes, forZones, targets);
         }
 
-        public Traits hinted(List<String> nodes, List<String> zones) {
+        public Traits withHints(List<String> nodes, List<String> zones) {
             return new Traits(condition, zone, hostname, nodes, zones, targets);
         }
 
-        public Traits listening(SortedMap<String, Integer> on) {
-            return new Traits(condition, zone, hostname, forNodes, forZones, on);
+        public Traits withTargets(SortedMap<String, Integer> newTargets) {
+            return new Traits(condition, zone, hostname, forNodes, forZones, newTargets);
         }
     }
 }

@@ -5,7 +5,8 @@ package io.selvedge.model;
 import java.util.Comparator;
 
 /**
- * The key that identifies a record across its versions: scope, type, subject and writer. Only the highest version in a slot is stored.
+ * The key that identifies a record across its versions: scope, type, subject and writer. Only the
+ * highest version in a slot is stored.
  */
 public record Slot(Scope scope, RecordType type, Subject subject, RecordKey writer)
         implements Comparable<Slot> {

@@ -3,19 +3,22 @@
 package io.selvedge.model;
 
 /**
- * Identifies the object that a record describes, as {@code cluster/uid}. A node's UID is immutable, whereas its name is an attribute of its grant.
+ * Identifies the object that a record describes, as {@code cluster/uid}. A node's UID is immutable,
+ * whereas its name is an attribute of its grant.
  */
 public record Subject(String cluster, String uid) implements Comparable<Subject> {
     public Subject {
         if (cluster.isEmpty() || uid.isEmpty() || cluster.indexOf('/') >= 0) {
-            throw new IllegalArgumentException("a subject needs a non-empty cluster name without '/' and a non-empty UID");
+            throw new IllegalArgumentException(
+                    "a subject needs a non-empty cluster name without '/' and a non-empty UID");
         }
     }
 
     public static Subject parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0) {
-            throw new IllegalArgumentException("invalid subject '" + text + "': expected cluster/uid");
+            throw new IllegalArgumentException(
+                    "invalid subject '" + text + "': expected cluster/uid");
         }
         return new Subject(text.substring(0, slash), text.substring(slash + 1));
     }

@@ -7,8 +7,10 @@ import java.time.temporal.ChronoUnit;
 
 /**
  * A report together with the timestamps that its node assigned.
+ *
  * @param at the node's wall-clock time, which may be wrong, truncated to milliseconds
- * @param hlc the hybrid logical clock timestamp, which is higher than that of all earlier reports from the node
+ * @param hlc the hybrid logical clock timestamp, which is higher than that of all earlier reports
+ *     from the node
  */
 public record TimestampedReport(Instant at, Hlc hlc, Report report) {
     public TimestampedReport {

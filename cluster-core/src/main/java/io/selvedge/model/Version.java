@@ -5,7 +5,8 @@ package io.selvedge.model;
 import java.util.Comparator;
 
 /**
- * The version of a record, assigned from one counter per record key. Versions are ordered by epoch and then by sequence number.
+ * The version of a record, assigned from one counter per record key. Versions are ordered by epoch
+ * and then by sequence number.
  */
 public record Version(long epoch, long sequence) implements Comparable<Version> {
     private static final Comparator<Version> ORDER =
@@ -13,12 +14,14 @@ public record Version(long epoch, long sequence) implements Comparable<Version> 
 
     public Version {
         if (epoch < 0 || sequence < 0) {
-            throw new IllegalArgumentException("the epoch and sequence number of a version must not be negative");
+            throw new IllegalArgumentException(
+                    "the epoch and sequence number of a version must not be negative");
         }
     }
 
     /**
-     * Returns the next version. If the sequence number would overflow, returns the first version of the next epoch.
+     * Returns the next version. If the sequence number would overflow, returns the first version of
+     * the next epoch.
      */
     public Version next() {
         return sequence < Long.MAX_VALUE

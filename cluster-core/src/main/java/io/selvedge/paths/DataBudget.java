@@ -5,16 +5,20 @@ package io.selvedge.paths;
 import java.time.LocalDate;
 
 /**
- * The monthly data allowance of a metered network interface. All traffic that the host sends or receives on the interface counts, not only Selvedge's.
+ * The monthly data allowance of a metered network interface. All traffic that the host sends or
+ * receives on the interface counts, not only Selvedge's.
+ *
  * @param resetDay the day of the month on which the allowance resets, from 1 to 28, in UTC
  */
-public record DataBudget(long bytes, int renewsOn) {
+public record DataBudget(long bytes, int resetDay) {
 
     /**
      * A reading of the kernel's byte counter for a network interface.
-     * @param counterId an identifier that changes when the counter restarts, after a reboot or when the interface is recreated
+     *
+     * @param counterId an identifier that changes when the counter restarts, after a reboot or when
+     *     the interface is recreated
      */
-    public record Reading(String life, long bytes) {}
+    public record Reading(String counterId, long bytes) {}
 
     /**
      * The number of bytes used from the start of a billing period up to the last counter reading.
@@ -22,31 +26,34 @@ public record DataBudget(long bytes, int renewsOn) {
     public record Usage(LocalDate since, long bytes, Reading last) {}
 
     /**
-     * Returns the initial usage for an interface that is read for the first time. Earlier traffic is unknown and is not counted.
+     * Returns the initial usage for an interface that is read for the first time. Earlier traffic
+     * is unknown and is not counted.
      */
     public Usage first(Reading now, LocalDate today) {
-        return new Usage(begin(today), 0, now);
+        return new Usage(periodStart(today), 0, now);
     }
 
-/**
-     * Adds a new counter reading to the usage, and starts a new billing period if the reset day has passed.
+    /**
+     * Adds a new counter reading to the usage, and starts a new billing period if the reset day has
+     * passed.
      */
     public Usage after(Usage before, Reading now, LocalDate today) {
-        boolean goesOn =
-                now.life().equals(before.last().life()) && now.bytes() >= before.last().bytes();
-        long more = now.bytes() - (goesOn ? before.last().bytes() : 0);
+        boolean sameCounter =
+                now.counterId().equals(before.last().counterId())
+                        && now.bytes() >= before.last().bytes();
+        long added = now.bytes() - (sameCounter ? before.last().bytes() : 0);
         var since =
-                begin(today); // Can be too early if the clock has not been set since boot.
+                periodStart(today); // Can be too early if the clock has not been set since boot.
         return since.isAfter(before.since())
-                ? new Usage(since, more, now)
-                : new Usage(before.since(), before.bytes() + more, now);
+                ? new Usage(since, added, now)
+                : new Usage(before.since(), before.bytes() + added, now);
     }
 
-    public boolean isSpent(Usage usage) {
+    public boolean isExhausted(Usage usage) {
         return usage.bytes() >= bytes;
     }
 
-    private LocalDate begin(LocalDate today) {
-        return today.minusMonths(today.getDayOfMonth() < renewsOn ? 1 : 0).withDayOfMonth(renewsOn);
+    private LocalDate periodStart(LocalDate today) {
+        return today.minusMonths(today.getDayOfMonth() < resetDay ? 1 : 0).withDayOfMonth(resetDay);
     }
 }

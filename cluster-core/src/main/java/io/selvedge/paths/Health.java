@@ -3,26 +3,22 @@
 package io.selvedge.paths;
 
 /**
- * The health of the path to a peer, as determined by probes that follow the same route as pod traffic.
+ * The health of the path to a peer, as determined by probes that follow the same route as pod
+ * traffic.
  */
 public enum Health {
-    /**
-     * No traffic passes: the most recent probes were all lost.
-     */
-    DEAD,
+    /** No traffic passes: the most recent probes were all lost. */
+    DOWN,
 
     /**
-     * The health is unknown because there are no recent probe results or no probe has been answered yet.
+     * The health is unknown because there are no recent probe results or no probe has been answered
+     * yet.
      */
     UNKNOWN,
 
-    /**
-     * Only some traffic passes.
-     */
+    /** Only some traffic passes. */
     DEGRADED,
 
-    /**
-     * Probes that follow the same route as pod traffic are answered.
-     */
-    CARRIES
+    /** Probes that follow the same route as pod traffic are answered. */
+    HEALTHY
 }

@@ -16,11 +16,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An IKE SA as reported by an IKE daemon.
- * @param id the daemon's unique id of the SA, which increases with each new SA. On a connector, the upper 32 bits of this id and of the CHILD_SA ids are the number of the IKE worker.
+ *
+ * @param id the daemon's unique id of the SA, which increases with each new SA. On a connector, the
+ *     upper 32 bits of this id and of the CHILD_SA ids are the number of the IKE worker.
  * @param connection the name of the connection from which the SA was created
  * @param age the time since the SA was established; zero until then
  * @param children the installed CHILD_SAs
- * @param transit the CHILD_SAs for relayed traffic, if the SA also has CHILD_SAs for traffic between its two ends; empty until {@link ObservedPaths#matchedTo} has separated the two kinds
+ * @param transit the CHILD_SAs for relayed traffic, if the SA also has CHILD_SAs for traffic
+ *     between its two ends; empty until {@link ObservedPaths#matchedTo} has separated the two kinds
  */
 public record IkeSa(
         long id,
@@ -40,7 +43,8 @@ public record IkeSa(
     }
 
     /**
-     * Creates an IKE SA as a daemon reports it, with transit CHILD_SAs not yet separated from the others.
+     * Creates an IKE SA as a daemon reports it, with transit CHILD_SAs not yet separated from the
+     * others.
      */
     public IkeSa(
             long id,
@@ -68,7 +72,9 @@ public record IkeSa(
     }
 
     /**
-     * Returns the CHILD_SAs whose traffic selectors cover more of the fabric than the two ends of the tunnel.
+     * Returns the CHILD_SAs whose traffic selectors cover more of the fabric than the two ends of
+     * the tunnel.
+     *
      * @param own this node's fabric address
      */
     public List<Child> wide(@Nullable IpAddress own) {
@@ -78,9 +84,10 @@ public record IkeSa(
     }
 
     /**
-     * Returns a copy in which the CHILD_SAs for relayed traffic are moved to {@code transit}, provided that the SA also has other CHILD_SAs.
+     * Returns a copy in which the CHILD_SAs for relayed traffic are moved to {@code transit},
+     * provided that the SA also has other CHILD_SAs.
      */
-    IkeSa split(@Nullable IpAddress own) {
+    IkeSa withTransitSplit(@Nullable IpAddress own) {
         var wide = children.size() < 2 || !transit.isEmpty() ? List.<Child>of() : wide(own);
         if (wide.isEmpty() || wide.size() == children.size()) {
             return this;
@@ -100,21 +107,21 @@ public record IkeSa(
                 wide);
     }
 
-    /**
-     * Returns the number of packets sent through the CHILD_SAs in {@code children}.
-     */
+    /** Returns the number of packets sent through the CHILD_SAs in {@code children}. */
     public long packetsOut() {
         return children.stream().mapToLong(Child::packetsOut).sum();
     }
 
     /**
-     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a packet, the newest is used. It need not belong to the most recently initiated IKE SA, because a negotiation can be slow.
+     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a
+     * packet, the newest is used. It need not belong to the most recently initiated IKE SA, because
+     * a negotiation can be slow.
      */
-    public long newestChild() {
+    public long newestChildId() {
         return children.stream().mapToLong(Child::id).max().orElse(0);
     }
 
-    IkeSa named(String other) {
+    IkeSa withConnection(String other) {
         return new IkeSa(
                 id,
                 other,
@@ -130,12 +137,13 @@ public record IkeSa(
     }
 
     /**
-     * Returns a copy whose ids include the worker number, which makes them unique across all IKE daemons of a connector.
+     * Returns a copy whose ids include the worker number, which makes them unique across all IKE
+     * daemons of a connector.
      */
-    public IkeSa in(IkeWorker worker) {
-        long above = (long) worker.number() << Integer.SIZE;
+    public IkeSa withWorker(IkeWorker worker) {
+        long offset = (long) worker.number() << Integer.SIZE;
         return new IkeSa(
-                above + id,
+                offset + id,
                 connection,
                 remoteId,
                 state,
@@ -144,11 +152,12 @@ public record IkeSa(
                 remoteAddress,
                 remotePort,
                 age,
-                children.stream().map(child -> child.numbered(above + child.id())).toList());
+                children.stream().map(child -> child.withId(offset + child.id())).toList());
     }
 
     /**
-     * Returns the IKE worker that owns the IKE SA or CHILD_SA with the given id, or null if the main daemon owns it.
+     * Returns the IKE worker that owns the IKE SA or CHILD_SA with the given id, or null if the
+     * main daemon owns it.
      */
     public static @Nullable IkeWorker workerOf(long id) {
         int number = (int) (id >>> Integer.SIZE);
@@ -156,7 +165,8 @@ public record IkeSa(
     }
 
     /**
-     * Returns whether this SA is newer than {@code other}. SAs of different daemons are compared by age, because each daemon assigns its own ids.
+     * Returns whether this SA is newer than {@code other}. SAs of different daemons are compared by
+     * age, because each daemon assigns its own ids.
      */
     public boolean isNewerThan(IkeSa other) {
         return (Objects.equals(workerOf(id), workerOf(other.id)) || age.equals(other.age))
@@ -168,9 +178,7 @@ public record IkeSa(
         return other.isNewerThan(this) ? other : this;
     }
 
-    /**
-     * The IKE SA states that are relevant to path selection.
-     */
+    /** The IKE SA states that are relevant to path selection. */
     public enum State {
         CONNECTING,
         ESTABLISHED,
@@ -179,6 +187,7 @@ public record IkeSa(
 
     /**
      * An installed CHILD_SA (ESP, RFC 4303).
+     *
      * @param id the daemon's unique id of the CHILD_SA
      * @param local the local traffic selectors, which may be narrower than proposed (RFC 7296, 2.9)
      * @param remote the remote traffic selectors
@@ -197,7 +206,7 @@ public record IkeSa(
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
         }
 
-        private Child numbered(long other) {
+        private Child withId(long other) {
             return new Child(other, local, remote, spiIn, spiOut, packetsIn, packetsOut);
         }
 
@@ -207,9 +216,10 @@ public record IkeSa(
         }
 
         /**
-         * Returns whether the traffic selectors cover packets from {@code source} to the whole prefix {@code to}.
+         * Returns whether the traffic selectors cover packets from {@code source} to the whole
+         * prefix {@code to}.
          */
-        boolean takes(IpAddress source, Cidr to) {
+        boolean covers(IpAddress source, Cidr to) {
             return local.stream().anyMatch(each -> each.contains(source))
                     && remote.stream().anyMatch(each -> each.contains(to));
         }

@@ -8,40 +8,38 @@ import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Static queries and predicates on IKE SAs.
- */
+/** Static queries and predicates on IKE SAs. */
 public final class IkeSas {
     /**
-     * The length of the suffix that {@link io.selvedge.plan.IpsecResource.Connection#name} appends to a peer's name: a hash of the keys followed by a hash of the whole connection.
+     * The length of the suffix that {@link io.selvedge.plan.IpsecResource.Connection#name} appends
+     * to a peer's name: a hash of the keys followed by a hash of the whole connection.
      */
     private static final int HASH_LENGTH = 8 + 16;
 
-    private static final int REST_LENGTH = 16;
+    private static final int CONFIG_HASH_LENGTH = 16;
 
     private IkeSas() {}
 
-    public static List<IkeSa> of(String connection, List<IkeSa> associations) {
-        return associations.stream().filter(a -> a.connection().equals(connection)).toList();
+    public static List<IkeSa> of(String connection, List<IkeSa> sas) {
+        return sas.stream().filter(a -> a.connection().equals(connection)).toList();
     }
 
-/**
-     * Returns whether the IKE SA is established and has at least one CHILD_SA.
-     */
-    public static boolean carries(IkeSa association) {
-        return association.state() == IkeSa.State.ESTABLISHED && !association.children().isEmpty();
+    /** Returns whether the IKE SA is established and has at least one CHILD_SA. */
+    public static boolean isUsable(IkeSa sa) {
+        return sa.state() == IkeSa.State.ESTABLISHED && !sa.children().isEmpty();
     }
 
-    public static boolean isConnecting(IkeSa association) {
-        return association.state() == IkeSa.State.CONNECTING;
+    public static boolean isConnecting(IkeSa sa) {
+        return sa.state() == IkeSa.State.CONNECTING;
     }
 
-    public static long packetsIn(IkeSa association) {
-        return association.children().stream().mapToLong(IkeSa.Child::packetsIn).sum();
+    public static long packetsIn(IkeSa sa) {
+        return sa.children().stream().mapToLong(IkeSa.Child::packetsIn).sum();
     }
 
     /**
-     * Returns the peer name at the start of a connection name, or null if Selvedge does not manage the connection.
+     * Returns the peer name at the start of a connection name, or null if Selvedge does not manage
+     * the connection.
      */
     public static @Nullable String peerOf(String connection) {
         int dash = connection.length() - HASH_LENGTH - 1;
@@ -57,59 +55,65 @@ public final class IkeSas {
     }
 
     /**
-     * Returns whether an IKE SA already matches the planned connection in keys, traffic selectors and endpoints, so that a new SA is unnecessary.
+     * Returns whether an IKE SA already matches the planned connection in keys, traffic selectors
+     * and endpoints, so that a new SA is unnecessary.
      */
-    static boolean isAsPlanned(IkeSa association, Connection connection) {
-        return carries(association)
-                && haveSameKeys(association.connection(), connection.name())
-                && isAccepted(association, connection)
-                && hasTransit(association, connection)
-                && (!connection.initiator() || goesAsPlanned(association, connection));
+    static boolean isAsPlanned(IkeSa sa, Connection connection) {
+        return isUsable(sa)
+                && haveSameKeys(sa.connection(), connection.name())
+                && isAccepted(sa, connection)
+                && hasTransit(sa, connection)
+                && (!connection.initiator() || hasPlannedEndpoints(sa, connection));
     }
 
-    private static boolean goesAsPlanned(IkeSa association, Connection connection) {
-        var to = association.remoteAddress();
+    private static boolean hasPlannedEndpoints(IkeSa sa, Connection connection) {
+        var to = sa.remoteAddress();
         return connection.remoteAddresses().contains(to)
                 && connection.remoteAddresses().getFirst().isV6() == to.isV6()
-                && connection.remotePorts().contains(association.remotePort())
+                && connection.remotePorts().contains(sa.remotePort())
                 && (connection.localAddress() == null
-                        || connection.localAddress().equals(association.localAddress()));
+                        || connection.localAddress().equals(sa.localAddress()));
     }
 
     /**
-     * Returns whether the IKE SA has the transit CHILD_SA that the connection specifies, or has none if the connection specifies none.
+     * Returns whether the IKE SA has the transit CHILD_SA that the connection specifies, or has
+     * none if the connection specifies none.
      */
-    public static boolean hasTransit(IkeSa association, Connection connection) {
-        var wanted = connection.transit();
-        return wanted == null
-                ? association.transit().isEmpty()
-                : association.transit().stream()
-                        .anyMatch(child -> wanted.accepts(child.local(), child.remote()));
+    public static boolean hasTransit(IkeSa sa, Connection connection) {
+        var planned = connection.transit();
+        return planned == null
+                ? sa.transit().isEmpty()
+                : sa.transit().stream()
+                        .anyMatch(child -> planned.accepts(child.local(), child.remote()));
     }
 
     /**
-     * Returns whether the IKE SA's traffic selectors are acceptable for the connection: they cover all planned traffic, or one IP family if the peer lacks the other. If the peer has a different plan, the SA covers only the traffic common to both plans.
+     * Returns whether the IKE SA's traffic selectors are acceptable for the connection: they cover
+     * all planned traffic, or one IP family if the peer lacks the other. If the peer has a
+     * different plan, the SA covers only the traffic common to both plans.
      */
-    public static boolean isAccepted(IkeSa association, Connection connection) {
-        return association.children().stream()
+    public static boolean isAccepted(IkeSa sa, Connection connection) {
+        return sa.children().stream()
                 .allMatch(child -> connection.accepts(child.local(), child.remote()));
     }
 
     /**
-     * Returns whether the IKE SA covers all traffic that is planned for the connection, in every IP family.
+     * Returns whether the IKE SA covers all traffic that is planned for the connection, in every IP
+     * family.
      */
-    public static boolean isWhole(IkeSa association, Connection connection) {
-        return association.children().stream()
-                .anyMatch(child -> connection.isFor(child.local(), child.remote()));
+    public static boolean isComplete(IkeSa sa, Connection connection) {
+        return sa.children().stream()
+                .anyMatch(child -> connection.hasSelectors(child.local(), child.remote()));
     }
 
     /**
-     * Returns whether any of the IKE SAs covers packets from {@code source} to the prefix {@code to}.
+     * Returns whether any of the IKE SAs covers packets from {@code source} to the prefix {@code
+     * to}.
      */
-    public static boolean take(List<IkeSa> associations, IpAddress source, Cidr to) {
-        return associations.stream()
+    public static boolean anyCovers(List<IkeSa> sas, IpAddress source, Cidr to) {
+        return sas.stream()
                 .flatMap(each -> each.children().stream())
-                .anyMatch(child -> child.takes(source, to));
+                .anyMatch(child -> child.covers(source, to));
     }
 
     /**
@@ -120,6 +124,6 @@ public final class IkeSas {
     }
 
     private static String keysOf(String connection) {
-        return connection.substring(0, connection.length() - REST_LENGTH);
+        return connection.substring(0, connection.length() - CONFIG_HASH_LENGTH);
     }
 }

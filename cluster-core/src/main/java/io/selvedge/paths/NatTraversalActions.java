@@ -10,26 +10,32 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The NAT traversal and TCP fallback work that a node must do outside its tunnels so that the tunnels can be established.
- * @param punches the endpoints to which one hole punching datagram must be sent now, from the port of the direct tunnels
+ * The NAT traversal and TCP fallback work that a node must do outside its tunnels so that the
+ * tunnels can be established.
+ *
+ * @param punches the endpoints to which one hole punching datagram must be sent now, from the port
+ *     of the direct tunnels
  * @param stunServers the STUN servers to query now for the mapping of that port
- * @param stunClients the source address of each peer that may send STUN requests to this node, mapped to the local address that serves it
- * @param tcpForwards each loopback UDP endpoint, mapped to the connector's TCP endpoint to which its datagrams are forwarded
- * @param uplinks the local addresses from which to reach connectors; empty if the host's routes decide
+ * @param stunClients the source address of each peer that may send STUN requests to this node,
+ *     mapped to the local address that serves it
+ * @param tcpForwards each loopback UDP endpoint, mapped to the connector's TCP endpoint to which
+ *     its datagrams are forwarded
+ * @param uplinks the local addresses from which to reach connectors; empty if the host's routes
+ *     decide
  * @param tcpPort the port on which to accept TCP-encapsulated tunnels; 0 for none
  */
 public record NatTraversalActions(
-        SortedSet<IkeProbe> punches,
-        SortedSet<IpAddress> reflectors,
-        Map<IpAddress, IpAddress> askers,
-        Map<IkeProbe, IkeProbe> doors,
+        SortedSet<IkeEndpoint> punches,
+        SortedSet<IpAddress> stunServers,
+        Map<IpAddress, IpAddress> stunClients,
+        Map<IkeEndpoint, IkeEndpoint> tcpForwards,
         Set<IpAddress> uplinks,
         int tcpPort) {
     public NatTraversalActions {
         punches = Collections.unmodifiableSortedSet(new TreeSet<>(punches));
-        reflectors = Collections.unmodifiableSortedSet(new TreeSet<>(reflectors));
-        askers = Map.copyOf(askers);
-        doors = Map.copyOf(doors);
+        stunServers = Collections.unmodifiableSortedSet(new TreeSet<>(stunServers));
+        stunClients = Map.copyOf(stunClients);
+        tcpForwards = Map.copyOf(tcpForwards);
         uplinks = Set.copyOf(uplinks);
     }
 }

@@ -15,9 +15,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * An immutable snapshot of a node's IKE SAs and installed path routes.
- */
+/** An immutable snapshot of a node's IKE SAs and installed path routes. */
 public final class ObservedPaths {
     private final List<IkeSa> relay;
     private final List<IkeSa> direct;
@@ -27,6 +25,7 @@ public final class ObservedPaths {
 
     /**
      * Creates a snapshot from state that was read at one point in time.
+     *
      * @param relay the IKE SAs with connectors
      * @param direct the IKE SAs with Community members and backbone peers
      * @param routes the keys of the installed path routes
@@ -39,12 +38,12 @@ public final class ObservedPaths {
         this.directByPeer = byPeer(direct);
     }
 
-    private static Map<String, List<IkeSa>> byPeer(List<IkeSa> associations) {
+    private static Map<String, List<IkeSa>> byPeer(List<IkeSa> sas) {
         var byPeer = new HashMap<String, List<IkeSa>>();
-        for (var association : associations) {
-            var peer = IkeSas.peerOf(association.connection());
+        for (var sa : sas) {
+            var peer = IkeSas.peerOf(sa.connection());
             if (peer != null) {
-                byPeer.computeIfAbsent(peer, _ -> new ArrayList<>(1)).add(association);
+                byPeer.computeIfAbsent(peer, _ -> new ArrayList<>(1)).add(sa);
             }
         }
         return byPeer;
@@ -55,36 +54,38 @@ public final class ObservedPaths {
     }
 
     /**
-     * Returns a copy in which each IKE SA that matches a planned connection has that connection's name. The daemon names an incoming SA after the first matching connection, which may belong to an earlier plan. The copy also has transit CHILD_SAs separated from the others.
+     * Returns a copy in which each IKE SA that matches a planned connection has that connection's
+     * name. The daemon names an incoming SA after the first matching connection, which may belong
+     * to an earlier plan. The copy also has transit CHILD_SAs separated from the others.
      */
-    public ObservedPaths adoptedBy(Plan plan) {
+    public ObservedPaths matchedTo(Plan plan) {
         return new ObservedPaths(
-                adopted(Daemon.RELAY, relay, plan), adopted(Daemon.DIRECT, direct, plan), routes);
+                matchNames(Daemon.RELAY, relay, plan),
+                matchNames(Daemon.DIRECT, direct, plan),
+                routes);
     }
 
-    private static List<IkeSa> adopted(Daemon daemon, List<IkeSa> associations, Plan plan) {
-        var wanted = new HashMap<String, Connection>();
+    private static List<IkeSa> matchNames(Daemon daemon, List<IkeSa> sas, Plan plan) {
+        var planned = new HashMap<String, Connection>();
         for (var peer : plan.peers().values()) {
             if (peer.daemon() == daemon && peer.connection() != null) {
-                wanted.put(peer.name(), peer.connection());
+                planned.put(peer.name(), peer.connection());
             }
         }
-        return associations.stream()
-                .map(association -> association.split(plan.ownAddress()))
-                .map(association -> {
-                    var connection = wanted.get(IkeSas.peerOf(association.connection()));
+        return sas.stream()
+                .map(sa -> sa.withTransitSplit(plan.ownAddress()))
+                .map(sa -> {
+                    var connection = planned.get(IkeSas.peerOf(sa.connection()));
                     return connection != null
-                                    && !connection.name().equals(association.connection())
-                                    && IkeSas.isAsPlanned(association, connection)
-                            ? association.named(connection.name())
-                            : association;
+                                    && !connection.name().equals(sa.connection())
+                                    && IkeSas.isAsPlanned(sa, connection)
+                            ? sa.withConnection(connection.name())
+                            : sa;
                 })
                 .toList();
     }
 
-    /**
-     * Returns the IKE SAs of one daemon.
-     */
+    /** Returns the IKE SAs of one daemon. */
     public List<IkeSa> of(Daemon daemon) {
         return switch (daemon) {
             case RELAY -> relay;
@@ -92,24 +93,20 @@ public final class ObservedPaths {
         };
     }
 
-    /**
-     * Returns the IKE SAs with one peer, from the current plan or an earlier plan.
-     */
+    /** Returns the IKE SAs with one peer, from the current plan or an earlier plan. */
     public List<IkeSa> with(PeerPlan peer) {
         var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
         return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
     }
 
-    /**
-     * Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address.
-     */
+    /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */
     public Map<IpAddress, List<IkeSa.Child>> relayChildren(Plan plan) {
         var children = new HashMap<IpAddress, List<IkeSa.Child>>();
         for (var peer : plan.peers().values()) {
-            for (var association : relayByPeer.getOrDefault(peer.name(), List.of())) {
+            for (var sa : relayByPeer.getOrDefault(peer.name(), List.of())) {
                 var all = children.computeIfAbsent(peer.address(), _ -> new ArrayList<>());
-                all.addAll(association.children());
-                all.addAll(association.transit());
+                all.addAll(sa.children());
+                all.addAll(sa.transit());
             }
         }
         return children;

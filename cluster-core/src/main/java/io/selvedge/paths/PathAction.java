@@ -6,32 +6,22 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan.Daemon;
 import java.util.Objects;
 
-/**
- * An operation on an IKE daemon that {@link PathLogic} requests, together with its cause.
- */
+/** An operation on an IKE daemon that {@link PathLogic} requests, together with its cause. */
 public sealed interface PathAction {
-    /**
-     * Returns the IKE daemon that must perform the action.
-     */
+    /** Returns the IKE daemon that must perform the action. */
     Daemon daemon();
 
-    /**
-     * Returns the name of the affected connection.
-     */
+    /** Returns the name of the affected connection. */
     String connectionName();
 
     String cause();
 
-    /**
-     * Returns the name of the affected peer.
-     */
+    /** Returns the name of the affected peer. */
     default String peer() {
         return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
     }
 
-/**
-     * Initiates an IKE SA for the connection.
-     */
+    /** Initiates an IKE SA for the connection. */
     record Initiate(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {
@@ -39,9 +29,7 @@ public sealed interface PathAction {
         }
     }
 
-    /**
-     * Adds the transit CHILD_SA to the connection's established IKE SA.
-     */
+    /** Adds the transit CHILD_SA to the connection's established IKE SA. */
     record Widen(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {
@@ -50,14 +38,13 @@ public sealed interface PathAction {
     }
 
     /**
-     * Rekeys a CHILD_SA so that it becomes the newest. Among CHILD_SAs with equal traffic selectors, the newest is used for outgoing packets.
+     * Rekeys a CHILD_SA so that it becomes the newest. Among CHILD_SAs with equal traffic
+     * selectors, the newest is used for outgoing packets.
      */
-    record Prefer(Daemon daemon, long child, String connectionName, String cause)
+    record Prefer(Daemon daemon, long childId, String connectionName, String cause)
             implements PathAction {}
 
-    /**
-     * Deletes an IKE SA immediately, without waiting for the peer's response.
-     */
-    record Terminate(Daemon daemon, long association, String connectionName, String cause)
+    /** Deletes an IKE SA immediately, without waiting for the peer's response. */
+    record Terminate(Daemon daemon, long saId, String connectionName, String cause)
             implements PathAction {}
 }

@@ -15,44 +15,51 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The result of one {@link PathLogic} step. The caller applies the routes first and then performs the actions.
+ * The result of one {@link PathLogic} step. The caller applies the routes first and then performs
+ * the actions.
+ *
  * @param routes all path routes that should be installed, by key
  * @param abandoned the reason why each direct path was abandoned in this step, by peer name
  * @param ikeProbeTargets the endpoints to which IKE probes should be sent
  * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
  * @param probedPeers the fabric addresses of peers whose direct tunnels are probed continuously
- * @param unanswered the fabric addresses of peers that have stopped sending packets back since the last step
- * @param driftSuspected whether initiations fail repeatedly, so that the host's configuration should be rechecked
- * @param monitoredConnectors the fabric addresses of the connectors that are probed and compared with each other
- * @param localRecords the record payloads that this node should publish about itself, as far as they are known
+ * @param unanswered the fabric addresses of peers that have stopped sending packets back since the
+ *     last step
+ * @param driftSuspected whether initiations fail repeatedly, so that the host's configuration
+ *     should be rechecked
+ * @param monitoredConnectors the fabric addresses of the connectors that are probed and compared
+ *     with each other
+ * @param localRecords the record payloads that this node should publish about itself, as far as
+ *     they are known
  * @param udpBlocked the connectors that must be reached over TCP
- * @param workerBypassed the connectors that must be reached at their main IKE daemon instead of a worker
+ * @param workerBypassed the connectors that must be reached at their main IKE daemon instead of a
+ *     worker
  * @param settled whether no decision is waiting for a timer
  */
 public record PathDecision(
         SortedMap<String, Planned<IpResource>> routes,
-        SortedMap<String, String> left,
+        SortedMap<String, String> abandoned,
         List<PathAction> actions,
-        SortedSet<IkeProbe> knocks,
-        SortedSet<IpAddress> silent,
-        SortedSet<IpAddress> asked,
+        SortedSet<IkeEndpoint> ikeProbeTargets,
+        SortedSet<IpAddress> unresponsive,
+        SortedSet<IpAddress> probedPeers,
         SortedSet<IpAddress> unanswered,
-        boolean doubtful,
-        SortedSet<IpAddress> watched,
-        NatTraversalActions errands,
-        List<Payload> said,
-        Set<Subject> blocked,
-        Set<Subject> pastWorkers,
+        boolean driftSuspected,
+        SortedSet<IpAddress> monitoredConnectors,
+        NatTraversalActions natTraversal,
+        List<Payload> localRecords,
+        Set<Subject> udpBlocked,
+        Set<Subject> workerBypassed,
         boolean settled) {
     public PathDecision {
-        knocks = Collections.unmodifiableSortedSet(new TreeSet<>(knocks));
-        silent = Collections.unmodifiableSortedSet(new TreeSet<>(silent));
-        asked = Collections.unmodifiableSortedSet(new TreeSet<>(asked));
+        ikeProbeTargets = Collections.unmodifiableSortedSet(new TreeSet<>(ikeProbeTargets));
+        unresponsive = Collections.unmodifiableSortedSet(new TreeSet<>(unresponsive));
+        probedPeers = Collections.unmodifiableSortedSet(new TreeSet<>(probedPeers));
         unanswered = Collections.unmodifiableSortedSet(new TreeSet<>(unanswered));
         actions = List.copyOf(actions);
-        watched = Collections.unmodifiableSortedSet(new TreeSet<>(watched));
-        said = List.copyOf(said);
-        blocked = Set.copyOf(blocked);
-        pastWorkers = Set.copyOf(pastWorkers);
+        monitoredConnectors = Collections.unmodifiableSortedSet(new TreeSet<>(monitoredConnectors));
+        localRecords = List.copyOf(localRecords);
+        udpBlocked = Set.copyOf(udpBlocked);
+        workerBypassed = Set.copyOf(workerBypassed);
     }
 }

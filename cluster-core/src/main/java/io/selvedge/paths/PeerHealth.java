@@ -6,60 +6,52 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The health of pod traffic to a peer and back.
- * @param lastReplyAt the time of the last probe reply, in milliseconds on a monotonic clock, or {@link HealthProbeHistory.Proof#NEVER} if there has been none
- * @param fault the reason why traffic is impaired; null if there is no problem or the reason is not known
+ *
+ * @param lastReplyAt the time of the last probe reply, in milliseconds on a monotonic clock, or
+ *     {@link HealthProbeHistory.ProbeSummary#NEVER} if there has been none
+ * @param fault the reason why traffic is impaired; null if there is no problem or the reason is not
+ *     known
  */
-public record PeerHealth(String peer, Health health, long provenAt, @Nullable Fault fault) {
+public record PeerHealth(String peer, Health health, long lastReplyAt, @Nullable Fault fault) {
 
     /**
      * The first problem on the path that stops packets to a peer.
+     *
      * @param message a description of the problem and how to fix it
      */
-    public record Fault(Step step, String words) {
-        /**
-         * The fault reported for a missing tunnel until the diagnosis has found the cause.
-         */
-        public static final Fault SOUGHT =
+    public record Fault(Step step, String message) {
+        /** The fault reported for a missing tunnel until the diagnosis has found the cause. */
+        public static final Fault DIAGNOSING =
                 new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause");
     }
 
     /**
-     * The stages at which packets to a peer can be stopped, in the order in which a packet passes them.
+     * The stages at which packets to a peer can be stopped, in the order in which a packet passes
+     * them.
      */
     public enum Step {
-        /**
-         * A component of this node has failed.
-         */
+        /** A component of this node has failed. */
         NODE,
 
-        /**
-         * The local kernel does not forward the packets, or routes them to the wrong place.
-         */
+        /** The local kernel does not forward the packets, or routes them to the wrong place. */
         ROUTE,
 
-        /**
-         * A firewall chain on this host drops the packets.
-         */
+        /** A firewall chain on this host drops the packets. */
         FIREWALL,
 
-        /**
-         * No tunnel to the peer is established.
-         */
+        /** No tunnel to the peer is established. */
         TUNNEL,
 
         /**
-         * Packets leave through the tunnel but no reply arrives, so the problem is in the underlay network or on the peer's host.
+         * Packets leave through the tunnel but no reply arrives, so the problem is in the underlay
+         * network or on the peer's host.
          */
-        BEYOND,
+        REMOTE,
 
-        /**
-         * Small packets pass, but full-size packets are lost.
-         */
+        /** Small packets pass, but full-size packets are lost. */
         MTU,
 
-        /**
-         * Packets are not lost, but they use the relay although a direct path is planned.
-         */
-        DETOUR
+        /** Packets are not lost, but they use the relay although a direct path is planned. */
+        RELAYED
     }
 }

@@ -7,16 +7,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The path that packets to a peer currently take.
+ *
  * @param ikeIds the ids of the IKE SAs with the peer itself, even while traffic uses the relay
  */
 public record PeerPath(
         String peer,
         State state,
-        Way way,
+        PathType type,
         List<Long> ikeIds,
         List<Long> childIds,
         long sinceMillis,
-        Course course) {
+        Details details) {
     public PeerPath {
         ikeIds = List.copyOf(ikeIds);
         childIds = List.copyOf(childIds);
@@ -24,35 +25,33 @@ public record PeerPath(
 
     /**
      * Additional details about the path to a peer.
+     *
      * @param relay the name of the relaying node, or null if the path is not relayed
-     * @param standby for a connector, whether another connector currently handles the relayed traffic
+     * @param standby for a connector, whether another connector currently handles the relayed
+     *     traffic
      * @param tcp whether the tunnel uses TCP encapsulation
      */
-    public record Course(@Nullable String relay, boolean standby, boolean tcp) {
-        public static final Course PLAIN = new Course(null, false, false);
+    public record Details(@Nullable String relay, boolean standby, boolean tcp) {
+        public static final Details NONE = new Details(null, false, false);
     }
 
-    public PeerPath since(long millis) {
-        return new PeerPath(peer, state, way, ikeIds, childIds, millis, course);
+    public PeerPath withSince(long millis) {
+        return new PeerPath(peer, state, type, ikeIds, childIds, millis, details);
     }
 
-    public boolean sameWay(PeerPath other) {
-        return state == other.state && way == other.way;
+    public boolean isSamePath(PeerPath other) {
+        return state == other.state && type == other.type;
     }
 
-    /**
-     * The connection state of the path to a peer.
-     */
+    /** The connection state of the path to a peer. */
     public enum State {
         UP,
         CONNECTING,
         DOWN
     }
 
-    /**
-     * The kind of path that packets to a peer take.
-     */
-    public enum Way {
+    /** The kind of path that packets to a peer take. */
+    public enum PathType {
         DIRECT,
         LAN,
         RELAY,

@@ -13,44 +13,49 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The usable IKE SAs with one peer in one IKE daemon. If several SAs match a packet, the newest is used, so each end sends through a replacement SA as soon as it is installed locally, possibly before the other end has installed it.
+ * The usable IKE SAs with one peer in one IKE daemon. If several SAs match a packet, the newest is
+ * used, so each end sends through a replacement SA as soon as it is installed locally, possibly
+ * before the other end has installed it.
+ *
  * @param planned the SAs that match the current plan
- * @param unplanned the SAs from another plan: an earlier local plan, or the peer's plan, which may be older or newer
+ * @param unplanned the SAs from another plan: an earlier local plan, or the peer's plan, which may
+ *     be older or newer
  */
-public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
+public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     private static final long NONE = 0;
 
     public static PeerSas with(PeerPlan peer, ObservedPaths observed) {
         var connection = peer.connection();
-        var own = new ArrayList<IkeSa>();
-        var former = new ArrayList<IkeSa>();
-        for (var association : observed.with(peer)) {
-            if (!IkeSas.carries(association)) {
+        var planned = new ArrayList<IkeSa>();
+        var unplanned = new ArrayList<IkeSa>();
+        for (var sa : observed.with(peer)) {
+            if (!IkeSas.isUsable(sa)) {
                 continue;
             }
             if (connection != null
-                    && association.connection().equals(connection.name())
-                    && IkeSas.isAccepted(association, connection)) {
-                own.add(association);
+                    && sa.connection().equals(connection.name())
+                    && IkeSas.isAccepted(sa, connection)) {
+                planned.add(sa);
             } else {
-                former.add(association);
+                unplanned.add(sa);
             }
         }
-        return new PeerSas(List.copyOf(own), List.copyOf(former));
+        return new PeerSas(List.copyOf(planned), List.copyOf(unplanned));
     }
 
-    public boolean stand() {
-        return !own.isEmpty() || !former.isEmpty();
+    public boolean isEstablished() {
+        return !planned.isEmpty() || !unplanned.isEmpty();
     }
 
     public Stream<IkeSa> all() {
-        return Stream.concat(own.stream(), former.stream());
+        return Stream.concat(planned.stream(), unplanned.stream());
     }
 
     /**
-     * Returns the id of the newest CHILD_SA that covers more than the two ends of the tunnel, or 0 if there is none.
+     * Returns the id of the newest CHILD_SA that covers more than the two ends of the tunnel, or 0
+     * if there is none.
      */
-    public long widest(@Nullable IpAddress address) {
+    public long newestTransitId(@Nullable IpAddress address) {
         return all().flatMap(each -> each.wide(address).stream())
                 .mapToLong(IkeSa.Child::id)
                 .max()
@@ -58,63 +63,67 @@ public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     }
 
     /**
-     * Points the routes at the device of the IKE daemon that should handle them, which on a connector may be a worker. That daemon is the owner of the newest SA for relayed traffic. Without such an SA, traffic for the peer's pods goes to the main daemon, because only the main daemon can forward it to another connector.
+     * Points the routes at the device of the IKE daemon that should handle them, which on a
+     * connector may be a worker. That daemon is the owner of the newest SA for relayed traffic.
+     * Without such an SA, traffic for the peer's pods goes to the main daemon, because only the
+     * main daemon can forward it to another connector.
      */
-    public List<PathRoute> into(List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
+    public List<PathRoute> routeToDaemon(
+            List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
         var wide = all().filter(each -> !each.wide(self).isEmpty()).reduce(IkeSa::newer);
         var worker =
                 wide.or(() -> all().reduce(IkeSa::newer))
-                        .map(carrier -> IkeSa.workerOf(carrier.id()))
+                        .map(owner -> IkeSa.workerOf(owner.id()))
                         .orElse(null);
         return worker == null
                 ? routes
                 : routes.stream()
                         .map(route ->
                                 (wide.isPresent() || route.to().contains(peer))
-                                        ? route.by(worker.device())
+                                        ? route.withDevice(worker.device())
                                         : route)
                         .toList();
     }
 
     /**
-     * Returns the SAs of the planned connection, or the unplanned SAs if the planned connection has none.
+     * Returns the SAs of the planned connection, or the unplanned SAs if the planned connection has
+     * none.
      */
-    public List<IkeSa> newest() {
-        return own.isEmpty() ? former : own;
+    public List<IkeSa> current() {
+        return planned.isEmpty() ? unplanned : planned;
+    }
+
+    /** Returns whether no planned SA exists and an SA from another plan covers the route. */
+    public boolean onlyUnplannedCovers(PathRoute route) {
+        return planned.isEmpty() && IkeSas.anyCovers(unplanned, route.source(), route.to());
+    }
+
+    /** Returns the id of the IKE SA that outgoing packets use, or 0 if there is none. */
+    public long activeSaId() {
+        return all().max(Comparator.comparingLong(IkeSa::newestChildId))
+                .map(IkeSa::id)
+                .orElse(NONE);
     }
 
     /**
-     * Returns whether no planned SA exists and an SA from another plan covers the route.
+     * Returns whether both ends use the planned connection: it handles outgoing packets here, and
+     * it has either received packets or is the only connection to the peer.
      */
-    public boolean takeInPart(PathRoute route) {
-        return own.isEmpty() && IkeSas.take(former, route.source(), route.to());
+    public boolean isPlannedInUse() {
+        return planned.stream().anyMatch(each -> each.id() == activeSaId())
+                && (unplanned.isEmpty() || hasPlannedInbound());
     }
 
-    /**
-     * Returns the id of the IKE SA that outgoing packets use, or 0 if there is none.
-     */
-    public long taking() {
-        return all().max(Comparator.comparingLong(IkeSa::newestChild)).map(IkeSa::id).orElse(NONE);
-    }
-
-    /**
-     * Returns whether both ends use the planned connection: it handles outgoing packets here, and it has either received packets or is the only connection to the peer.
-     */
-    public boolean succeed() {
-        return own.stream().anyMatch(each -> each.id() == taking()) && (former.isEmpty() || hear());
-    }
-
-    /**
-     * Returns the sum of one packet counter over the CHILD_SAs of all these IKE SAs.
-     */
+    /** Returns the sum of one packet counter over the CHILD_SAs of all these IKE SAs. */
     public long packets(ToLongFunction<IkeSa.Child> counter) {
         return all().flatMap(each -> each.children().stream()).mapToLong(counter).sum();
     }
 
     /**
-     * Returns whether packets have arrived through the planned connection, which shows that the peer has installed it too.
+     * Returns whether packets have arrived through the planned connection, which shows that the
+     * peer has installed it too.
      */
-    boolean hear() {
-        return own.stream().anyMatch(each -> IkeSas.packetsIn(each) > 0);
+    boolean hasPlannedInbound() {
+        return planned.stream().anyMatch(each -> IkeSas.packetsIn(each) > 0);
     }
 }

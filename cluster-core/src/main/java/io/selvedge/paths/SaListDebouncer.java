@@ -7,35 +7,39 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Smooths successive IKE SA listings from an IKE daemon. During a rekey, one listing may show neither the old nor the new CHILD_SA, so a CHILD_SA is considered deleted only when two consecutive listings omit it. Not thread-safe.
+ * Smooths successive IKE SA listings from an IKE daemon. During a rekey, one listing may show
+ * neither the old nor the new CHILD_SA, so a CHILD_SA is considered deleted only when two
+ * consecutive listings omit it. Not thread-safe.
  */
 public final class SaListDebouncer {
     private List<IkeSa> listed = List.of();
-    private List<IkeSa> believed = List.of();
+    private List<IkeSa> debounced = List.of();
 
     /**
-     * Processes the next listing. Returns false if a CHILD_SA has just disappeared, in which case the caller should list the SAs again soon.
+     * Processes the next listing. Returns false if a CHILD_SA has just disappeared, in which case
+     * the caller should list the SAs again soon.
      */
-    public boolean take(List<IkeSa> next) {
+    public boolean update(List<IkeSa> next) {
         var before =
                 listed.stream()
                         .collect(Collectors.toMap(IkeSa::id, Function.identity(), (one, _) -> one));
         listed = next;
-        believed =
+        debounced =
                 next.stream()
                         .map(each -> {
                             var earlier = before.get(each.id());
                             return earlier != null && hasLostChild(earlier, each) ? earlier : each;
                         })
                         .toList();
-        return believed.equals(listed);
+        return debounced.equals(listed);
     }
 
     /**
-     * Returns the debounced IKE SAs as of the last listing, or an empty list before the first listing.
+     * Returns the debounced IKE SAs as of the last listing, or an empty list before the first
+     * listing.
      */
-    public List<IkeSa> believed() {
-        return believed;
+    public List<IkeSa> debounced() {
+        return debounced;
     }
 
     private static boolean hasLostChild(IkeSa earlier, IkeSa later) {

@@ -35,17 +35,15 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * Selvedge's X.509 certificate authority (CA), one per cluster. It certifies the nodes' IKE keys for use in TLS. By default its certificates do not expire (RFC 5280, section 4.1.2.5): trust is withdrawn by revocation, and an expiry date must not disconnect a node.
+ * Selvedge's X.509 certificate authority (CA), one per cluster. It certifies the nodes' IKE keys
+ * for use in TLS. By default its certificates do not expire (RFC 5280, section 4.1.2.5): trust is
+ * withdrawn by revocation, and an expiry date must not disconnect a node.
  */
 public record CertificateAuthority(PrivateKey privateKey, X509Certificate certificate) {
-    /**
-     * Certificates are backdated by this duration, because the clock of an edge may be slow.
-     */
-    private static final Duration BACKDATED = Duration.ofDays(1);
+    /** Certificates are backdated by this duration, because the clock of an edge may be slow. */
+    private static final Duration CLOCK_SKEW_ALLOWANCE = Duration.ofDays(1);
 
-    /**
-     * Creates a self-signed CA with a new P-256 key.
-     */
+    /** Creates a self-signed CA with a new P-256 key. */
     public static CertificateAuthority create(String cluster, Instant now, SecureRandom random) {
         var keys = IkeKeys.generate(random);
         var name = name("Selvedge CA", cluster);
@@ -54,7 +52,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
                         name,
                         name,
                         keys.publicKey(),
-                        new Validity(now, Certificates.NEVER),
+                        new Validity(now, Certificates.NO_EXPIRY),
                         random);
         try {
             var ids = new JcaX509ExtensionUtils();
@@ -72,20 +70,17 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     }
 
     /**
-     * Issues a non-expiring TLS server and client certificate for a node's name, fabric address and key. Peers verify the address that they connect to against the certificate.
+     * Issues a non-expiring TLS server and client certificate for a node's name, fabric address and
+     * key. Peers verify the address that they connect to against the certificate.
      */
     public X509Certificate issue(Holder holder, IkeKey key, Instant now, SecureRandom random) {
-        return issue(holder, key, new Validity(now, Certificates.NEVER), random);
+        return issue(holder, key, new Validity(now, Certificates.NO_EXPIRY), random);
     }
 
-    /**
-     * The issue time and expiry time of a certificate.
-     */
+    /** The issue time and expiry time of a certificate. */
     public record Validity(Instant now, Instant until) {}
 
-    /**
-     * Issues a TLS server and client certificate for a node that expires at the given time.
-     */
+    /** Issues a TLS server and client certificate for a node that expires at the given time. */
     public X509Certificate issue(
             Holder holder, IkeKey key, Validity validity, SecureRandom random) {
         var publicKey = IkeKeys.publicKey(key);
@@ -123,20 +118,18 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     /**
      * Signs arbitrary data with the CA key. {@link Certificates#verifyData} checks the signature.
      */
-    public Bytes vouch(Bytes said) {
+    public Bytes signData(Bytes data) {
         try {
             var signature = Signature.getInstance(certificate.getSigAlgName());
             signature.initSign(privateKey);
-            signature.update(said.toArray());
+            signature.update(data.toArray());
             return Bytes.of(signature.sign());
         } catch (GeneralSecurityException impossible) {
             throw new IllegalStateException(impossible);
         }
     }
 
-    /**
-     * Returns the CA's private key in the PEM format that {@link #fromPem} reads.
-     */
+    /** Returns the CA's private key in the PEM format that {@link #fromPem} reads. */
     public String keyPem() {
         return Pkcs8.toPem(privateKey);
     }
@@ -147,6 +140,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
 
     /**
      * Loads a CA from its PEM-encoded private key and certificate.
+     *
      * @throws IllegalArgumentException if the key or certificate is invalid
      */
     public static CertificateAuthority fromPem(String key, String certificate) {
@@ -154,9 +148,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
                 IkeKeys.fromPem(key).privateKey(), Certificates.fromPem(certificate));
     }
 
-    /**
-     * The node identity that a certificate is issued to.
-     */
+    /** The node identity that a certificate is issued to. */
     public record Holder(String cluster, String name, IpAddress fabricAddress) {}
 
     @Override
@@ -180,7 +172,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(126, random).setBit(126),
-                Date.from(validity.now().minus(BACKDATED)),
+                Date.from(validity.now().minus(CLOCK_SKEW_ALLOWANCE)),
                 Date.from(validity.until()),
                 subject,
                 key);

@@ -23,16 +23,15 @@ import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 
 /**
- * A node's certificate signing request (PKCS#10, RFC 2986). It contains the node's identity and public key, and is signed to prove possession of the private key, which never leaves the node.
+ * A node's certificate signing request (PKCS#10, RFC 2986). It contains the node's identity and
+ * public key, and is signed to prove possession of the private key, which never leaves the node.
  */
 public record CertificateRequest(String cluster, String name, IkeKey key) {
     private static final String SIGNATURE = "SHA256withECDSA";
     private static final AlgorithmIdentifier ALGORITHM =
             new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
 
-    /**
-     * Creates a DER-encoded certificate signing request, signed with the node's keys.
-     */
+    /** Creates a DER-encoded certificate signing request, signed with the node's keys. */
     public static Bytes make(String cluster, String name, IkeKeys keys) {
         var subject =
                 new X500NameBuilder(BCStyle.INSTANCE)
@@ -55,6 +54,7 @@ public record CertificateRequest(String cluster, String name, IkeKey key) {
 
     /**
      * Parses and verifies a DER-encoded certificate signing request.
+     *
      * @throws IllegalArgumentException if the request is malformed or its signature is invalid
      */
     public static CertificateRequest read(Bytes der) {
@@ -67,20 +67,21 @@ public record CertificateRequest(String cluster, String name, IkeKey key) {
             var key =
                     new IkeKey(
                             Bytes.of(info.getSubjectPublicKeyInfo().getEncoded(ASN1Encoding.DER)));
-            if (isProven(key, info.getEncoded(ASN1Encoding.DER), request)) {
+            if (hasValidSignature(key, info.getEncoded(ASN1Encoding.DER), request)) {
                 var subject = info.getSubject();
                 return new CertificateRequest(
-                        said(subject, BCStyle.O), said(subject, BCStyle.CN), key);
+                        attribute(subject, BCStyle.O), attribute(subject, BCStyle.CN), key);
             }
             throw new IllegalArgumentException("the signature does not match the public key");
-        } catch (GeneralSecurityException | IOException | RuntimeException refused) {
+        } catch (GeneralSecurityException | IOException | RuntimeException invalid) {
             // Bouncy Castle throws a variety of runtime exceptions for malformed input.
             throw new IllegalArgumentException(
-                    "invalid certificate signing request: " + refused.getMessage(), refused);
+                    "invalid certificate signing request: " + invalid.getMessage(), invalid);
         }
     }
 
-    private static boolean isProven(IkeKey key, byte[] said, CertificationRequest request)
+    private static boolean hasValidSignature(
+            IkeKey key, byte[] signedData, CertificationRequest request)
             throws GeneralSecurityException {
         if (!request.getSignatureAlgorithm().equals(ALGORITHM)) {
             throw new IllegalArgumentException("the signature algorithm must be " + SIGNATURE);
@@ -91,11 +92,11 @@ public record CertificateRequest(String cluster, String name, IkeKey key) {
         }
         var signature = Signature.getInstance(SIGNATURE);
         signature.initVerify(ec);
-        signature.update(said);
+        signature.update(signedData);
         return signature.verify(request.getSignature().getOctets());
     }
 
-    private static String said(X500Name subject, ASN1ObjectIdentifier part) {
+    private static String attribute(X500Name subject, ASN1ObjectIdentifier part) {
         return IETFUtils.valueToString(subject.getRDNs(part)[0].getFirst().getValue());
     }
 }

@@ -12,19 +12,16 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 
-/**
- * Converts X.509 certificates to and from DER and PEM, and verifies signatures of a CA.
- */
+/** Converts X.509 certificates to and from DER and PEM, and verifies signatures of a CA. */
 public final class Certificates {
-    /**
-     * The expiry date of a certificate that never expires (RFC 5280, section 4.1.2.5).
-     */
-    public static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
+    /** The expiry date of a certificate that never expires (RFC 5280, section 4.1.2.5). */
+    public static final Instant NO_EXPIRY = Instant.parse("9999-12-31T23:59:59Z");
 
     private Certificates() {}
 
     /**
      * Parses a DER-encoded certificate.
+     *
      * @throws IllegalArgumentException if the bytes are not an X.509 certificate
      */
     public static X509Certificate of(Bytes der) {
@@ -46,35 +43,31 @@ public final class Certificates {
     }
 
     public static X509Certificate fromPem(String pem) {
-        return of(Bytes.of(Pem.CERTIFICATE.read(pem)));
+        return of(Bytes.of(Pem.CERTIFICATE.decode(pem)));
     }
 
     public static String toPem(X509Certificate certificate) {
-        return Pem.CERTIFICATE.of(der(certificate).toArray());
+        return Pem.CERTIFICATE.encode(der(certificate).toArray());
     }
 
-    /**
-     * Returns whether the certificate was signed by the given CA.
-     */
-    public static boolean isOf(X509Certificate certificate, X509Certificate issuer) {
+    /** Returns whether the certificate was signed by the given CA. */
+    public static boolean isIssuedBy(X509Certificate certificate, X509Certificate issuer) {
         try {
             certificate.verify(issuer.getPublicKey());
             return true;
-        } catch (GeneralSecurityException anothers) {
+        } catch (GeneralSecurityException invalid) {
             return false;
         }
     }
 
-    /**
-     * Returns whether the given CA signed the data with {@link CertificateAuthority#signData}.
-     */
-    public static boolean vouches(X509Certificate issuer, Bytes said, Bytes signed) {
+    /** Returns whether the given CA signed the data with {@link CertificateAuthority#signData}. */
+    public static boolean verifyData(X509Certificate issuer, Bytes data, Bytes signatureBytes) {
         try {
             var signature = Signature.getInstance(issuer.getSigAlgName());
             signature.initVerify(issuer.getPublicKey());
-            signature.update(said.toArray());
-            return signature.verify(signed.toArray());
-        } catch (GeneralSecurityException none) {
+            signature.update(data.toArray());
+            return signature.verify(signatureBytes.toArray());
+        } catch (GeneralSecurityException invalid) {
             return false;
         }
     }

@@ -17,9 +17,7 @@ import java.security.spec.ECPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 
-/**
- * The P-256 key pair with which a node authenticates in IKE (as a raw public key) and in TLS.
- */
+/** The P-256 key pair with which a node authenticates in IKE (as a raw public key) and in TLS. */
 public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
     private static final String CURVE = "secp256r1";
 
@@ -38,7 +36,8 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
         var key = Pkcs8.fromPem(pem, "EC");
         if (!(key instanceof ECPrivateKey ec) || ec.getParams().getOrder().bitLength() != 256) {
             throw new IllegalArgumentException(
-                    "not a P-256 key; create one with 'openssl genpkey -algorithm" + " EC -pkeyopt ec_paramgen_curve:P-256'");
+                    "not a P-256 key; create one with 'openssl genpkey -algorithm"
+                            + " EC -pkeyopt ec_paramgen_curve:P-256'");
         }
         var g = CustomNamedCurves.getByName(CURVE).getG();
         var w = g.multiply(ec.getS()).normalize();
@@ -79,9 +78,10 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
     }
 
     /**
-     * Parses only the private key from PEM text. Cheaper than {@link #fromPem}, which also derives the public key.
+     * Parses only the private key from PEM text. Cheaper than {@link #fromPem}, which also derives
+     * the public key.
      */
-    public static PrivateKey privateOf(String pem) {
+    public static PrivateKey parsePrivateKey(String pem) {
         return Pkcs8.fromPem(pem, "EC");
     }
 }

@@ -5,9 +5,7 @@ package io.selvedge.pki;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/**
- * Encodes and decodes PEM blocks (RFC 7468). Each constant represents one PEM label.
- */
+/** Encodes and decodes PEM blocks (RFC 7468). Each constant represents one PEM label. */
 enum Pem {
     PRIVATE_KEY("PRIVATE KEY", "convert it with openssl pkcs8"),
     CERTIFICATE("CERTIFICATE", "convert it with openssl x509");
@@ -17,27 +15,28 @@ enum Pem {
 
     private final String begin;
     private final String end;
-    private final String fix;
+    private final String hint;
 
-    Pem(String label, String fix) {
+    Pem(String label, String hint) {
         this.begin = "-----BEGIN " + label + "-----";
         this.end = "-----END " + label + "-----";
-        this.fix = fix;
+        this.hint = hint;
     }
 
-    String of(byte[] der) {
+    String encode(byte[] der) {
         return begin + "\n" + LINES.encodeToString(der) + "\n" + end + "\n";
     }
 
     /**
      * Decodes the first block with this label in the text.
+     *
      * @throws IllegalArgumentException if there is no such block
      */
-    byte[] read(String text) {
+    byte[] decode(String text) {
         int from = text.indexOf(begin);
         int to = text.indexOf(end, from + begin.length());
         if (from < 0 || to < 0) {
-            throw new IllegalArgumentException("missing '%s' line; %s".formatted(begin, fix));
+            throw new IllegalArgumentException("missing '%s' line; %s".formatted(begin, hint));
         }
         return Base64.getMimeDecoder().decode(text.substring(from + begin.length(), to));
     }

@@ -8,21 +8,20 @@ import java.security.PrivateKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 
 /**
- * Converts private keys to and from unencrypted PKCS#8 PEM text, a format that strongSwan's charon daemon also reads.
+ * Converts private keys to and from unencrypted PKCS#8 PEM text, a format that strongSwan's charon
+ * daemon also reads.
  */
 final class Pkcs8 {
     private Pkcs8() {}
 
     static String toPem(PrivateKey key) {
-        return Pem.PRIVATE_KEY.of(key.getEncoded());
+        return Pem.PRIVATE_KEY.encode(key.getEncoded());
     }
 
-    /**
-     * Parses a PEM-encoded private key, which must use the given algorithm.
-     */
+    /** Parses a PEM-encoded private key, which must use the given algorithm. */
     static PrivateKey fromPem(String pem, String algorithm) {
         try {
-            var der = new PKCS8EncodedKeySpec(Pem.PRIVATE_KEY.read(pem));
+            var der = new PKCS8EncodedKeySpec(Pem.PRIVATE_KEY.decode(pem));
             return KeyFactory.getInstance(algorithm).generatePrivate(der);
         } catch (GeneralSecurityException | IllegalArgumentException malformed) {
             throw new IllegalArgumentException(

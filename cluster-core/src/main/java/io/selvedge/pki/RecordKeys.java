@@ -12,9 +12,7 @@ import java.security.SecureRandom;
 import java.security.interfaces.EdECPrivateKey;
 import java.util.Arrays;
 
-/**
- * The Ed25519 key pair (RFC 8032) with which a node or the authority signs its records.
- */
+/** The Ed25519 key pair (RFC 8032) with which a node or the authority signs its records. */
 public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
     private static final String ALGORITHM = "Ed25519";
     private static final int KEY_BYTES = 32;
@@ -35,22 +33,25 @@ public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
         if (!(key instanceof EdECPrivateKey edwards)) {
             throw new IllegalArgumentException("not an Ed25519 key");
         }
-        var again = generate(new Given(edwards.getBytes().orElseThrow()));
-        if (!key.equals(again.privateKey())) {
-            throw new IllegalStateException("this JDK does not derive Ed25519 keys from the seed alone");
+        var regenerated = generate(new FixedSeed(edwards.getBytes().orElseThrow()));
+        if (!key.equals(regenerated.privateKey())) {
+            throw new IllegalStateException(
+                    "this JDK does not derive Ed25519 keys from the seed alone");
         }
-        return again;
+        return regenerated;
     }
 
     /**
-     * A random source that returns a fixed seed, used to recover the public key of an existing private key. An Ed25519 private key is 32 random bytes (RFC 8032, section 5.1.5), and the JDK exposes the public key only for pairs that it generates.
+     * A random source that returns a fixed seed, used to recover the public key of an existing
+     * private key. An Ed25519 private key is 32 random bytes (RFC 8032, section 5.1.5), and the JDK
+     * exposes the public key only for pairs that it generates.
      */
-    private static final class Given extends SecureRandom {
+    private static final class FixedSeed extends SecureRandom {
         private static final long serialVersionUID = 1;
 
         private final byte[] seed;
 
-        Given(byte[] seed) {
+        FixedSeed(byte[] seed) {
             super(null, null);
             this.seed = seed;
         }
@@ -66,7 +67,8 @@ public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
     }
 
     /**
-     * Extracts the record key from an Ed25519 public key: the last 32 bytes of its SubjectPublicKeyInfo (RFC 8410).
+     * Extracts the record key from an Ed25519 public key: the last 32 bytes of its
+     * SubjectPublicKeyInfo (RFC 8410).
      */
     public static RecordKey recordKey(PublicKey key) {
         byte[] spki = key.getEncoded();

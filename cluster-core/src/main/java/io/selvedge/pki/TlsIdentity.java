@@ -14,14 +14,16 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's TLS private key and certificate, and the CA certificate that it trusts. Exports them as PKCS#12 stores (RFC 7292).
+ * A node's TLS private key and certificate, and the CA certificate that it trusts. Exports them as
+ * PKCS#12 stores (RFC 7292).
  */
 public record TlsIdentity(
         PrivateKey privateKey, X509Certificate certificate, X509Certificate authority) {
     private static final int PASSWORD_BYTES = 16;
 
     /**
-     * Returns a PKCS#12 key store with the private key and certificate chain under the alias {@code node}.
+     * Returns a PKCS#12 key store with the private key and certificate chain under the alias {@code
+     * node}.
      */
     public byte[] keyStore(String password) {
         char[] secret = password.toCharArray();
@@ -35,15 +37,14 @@ public record TlsIdentity(
                                 new Certificate[] {certificate, authority}));
     }
 
-    /**
-     * Returns a PKCS#12 trust store with the CA certificate under the alias {@code ca}.
-     */
+    /** Returns a PKCS#12 trust store with the CA certificate under the alias {@code ca}. */
     public byte[] trustStore(String password) {
         return store(password.toCharArray(), store -> store.setCertificateEntry("ca", authority));
     }
 
     /**
-     * Returns a PKCS#12 trust store with the CA certificate and a second CA certificate, for use during CA rotation.
+     * Returns a PKCS#12 trust store with the CA certificate and a second CA certificate, for use
+     * during CA rotation.
      */
     public byte[] trustStore(String password, X509Certificate second) {
         return store(

@@ -7,7 +7,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,46 +19,48 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the allowed pairs of pod CIDRs to a node's packet filter. Two rules allow a pair: every node may exchange traffic with the nodes in the cloud, and the members of a Community may exchange traffic with each other. If both rules apply, the first is recorded as the reason.
- * <p>A connector relays traffic, so it allows the pairs of all nodes. A relay edge allows the pairs within its Communities, and any other node allows only pairs that include itself.
+ * Adds the allowed pairs of pod CIDRs to a node's packet filter. Two rules allow a pair: every node
+ * may exchange traffic with the nodes in the cloud, and the members of a Community may exchange
+ * traffic with each other. If both rules apply, the first is recorded as the reason.
+ *
+ * <p>A connector relays traffic, so it allows the pairs of all nodes. A relay edge allows the pairs
+ * within its Communities, and any other node allows only pairs that include itself.
  */
 final class AllowRules {
     private final Subject self;
     private final View view;
-    private final boolean relays;
-    private final boolean relaysMembers;
+    private final boolean isConnector;
+    private final boolean relaysCommunities;
     private final SortedSet<Subject> touched;
     private final SortedMap<String, Planned<FilterResource>> filter;
     private final Map<Subject, @Nullable Party> parties = new HashMap<>();
 
     /**
      * Prepares an update of the filter.
-     * @param touched the nodes whose pairs are recomputed; pairs between two other nodes are left unchanged
+     *
+     * @param touched the nodes whose pairs are recomputed; pairs between two other nodes are left
+     *     unchanged
      */
     AllowRules(
             Subject self,
             View view,
-            boolean relays,
+            boolean isConnector,
             SortedSet<Subject> touched,
             SortedMap<String, Planned<FilterResource>> filter) {
         this.self = self;
         this.view = view;
-        this.relays = relays;
+        this.isConnector = isConnector;
         var own = view.grant(self);
-        this.relaysMembers = relays || (own != null && own.payload().isRelay());
+        this.relaysCommunities = isConnector || (own != null && own.payload().isRelay());
         this.touched = touched;
         this.filter = filter;
     }
 
-    /**
-     * One node of a pair, with its grant and pod CIDRs.
-     */
+    /** One node of a pair, with its grant and pod CIDRs. */
     private record Party(
-            Subject node, Believed<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
+            Subject node, Trusted<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
 
-    /**
-     * A CIDR with its text form, cached because many filter keys contain it.
-     */
+    /** A CIDR with its text form, cached because many filter keys contain it. */
     private record Prefix(Cidr cidr, String text) {}
 
     void allow(Set<Subject> cloud) {
@@ -75,21 +77,19 @@ final class AllowRules {
             return;
         }
         Set<Subject> others =
-                !relays && !node.equals(self)
+                !isConnector && !node.equals(self)
                         ? Set.of(self)
                         : cloud.touched() ? view.grants().keySet() : touched;
         for (var other : others) {
             var party = party(other);
-            if (party != null && decides(cloud, party)) {
+            if (party != null && needsUpdate(cloud, party)) {
                 var records = List.of(cloud.grant().record(), party.grant().record());
-                meet(cloud, party, new Reason(CloudPlanner.RULE, records));
+                allowPair(cloud, party, new Reason(CloudPlanner.RULE, records));
             }
         }
     }
 
-    /**
-     * Returns the names of the Communities that can contain a pair that needs to be recomputed.
-     */
+    /** Returns the names of the Communities that can contain a pair that needs to be recomputed. */
     private SortedSet<String> communities() {
         var names = new TreeSet<String>();
         for (var node : touched) {
@@ -99,7 +99,7 @@ final class AllowRules {
             }
         }
         var own = view.grant(self);
-        if (!relays && own != null) {
+        if (!isConnector && own != null) {
             names.retainAll(own.payload().communities());
         }
         return names;
@@ -107,19 +107,19 @@ final class AllowRules {
 
     private void allowCommunity(String name) {
         var community = view.communities().get(name);
-        if (community == null || (!relays && !view.isMember(self, name))) {
+        if (community == null || (!isConnector && !view.isMember(self, name))) {
             return;
         }
-        var why = new Reason("community " + name, List.of(community.record()));
-        boolean everybody = relaysMembers || touched.contains(self);
-        var here = members(name, relaysMembers ? touched : Set.of(self));
-        var there = members(name, everybody ? community.payload().members() : touched);
+        var reason = new Reason("community " + name, List.of(community.record()));
+        boolean allMembers = relaysCommunities || touched.contains(self);
+        var here = members(name, relaysCommunities ? touched : Set.of(self));
+        var there = members(name, allMembers ? community.payload().members() : touched);
         for (var a : here) {
             for (var b : there) {
                 int order = a.node().compareTo(b.node());
-                boolean again = relaysMembers && b.touched() && order > 0;
-                if (order != 0 && !again) {
-                    meet(a, b, why);
+                boolean duplicate = relaysCommunities && b.touched() && order > 0;
+                if (order != 0 && !duplicate) {
+                    allowPair(a, b, reason);
                 }
             }
         }
@@ -136,28 +136,28 @@ final class AllowRules {
         return members;
     }
 
-    private static boolean decides(Party a, Party b) {
+    private static boolean needsUpdate(Party a, Party b) {
         return (a.touched() || b.touched()) && !a.node().equals(b.node());
     }
 
-    private void meet(Party a, Party b, Reason why) {
-        if (a.grant().payload().isClosedTo(b.grant().payload())) {
+    private void allowPair(Party a, Party b, Reason reason) {
+        if (a.grant().payload().isIsolatedFrom(b.grant().payload())) {
             return;
         }
         for (var from : a.pods()) {
             for (var to : b.pods()) {
                 if (from.cidr().isV6() == to.cidr().isV6()) {
-                    put(from, to, why);
-                    put(to, from, why);
+                    put(from, to, reason);
+                    put(to, from, reason);
                 }
             }
         }
     }
 
-    private void put(Prefix from, Prefix to, Reason why) {
+    private void put(Prefix from, Prefix to, Reason reason) {
         filter.putIfAbsent(
                 Pair.key(from.text(), to.text()),
-                new Planned<>(new Pair(from.cidr(), to.cidr()), why));
+                new Planned<>(new Pair(from.cidr(), to.cidr()), reason));
     }
 
     private @Nullable Party party(Subject node) {

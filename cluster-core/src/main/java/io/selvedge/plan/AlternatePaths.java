@@ -10,62 +10,82 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options for reaching a peer other than by its default tunnel: hole punching, TCP fallback, IKE workers and relay edges.
- * @param usesOtherConnector on a connector, whether the peer reports other active connectors, which then forward its packets
+ * The options for reaching a peer other than by its default tunnel: hole punching, TCP fallback,
+ * IKE workers and relay edges.
+ *
+ * @param usesOtherConnector on a connector, whether the peer reports other active connectors, which
+ *     then forward its packets
  * @param punch the NAT mappings for UDP hole punching; null unless the tunnel crosses two NATs
  * @param tcpPort the connector's port for TCP fallback when UDP is blocked; 0 if there is none
  * @param overUdp the regular UDP connection while the tunnel uses TCP fallback; otherwise null
  * @param assigned the connector's IKE worker for this tunnel; null if there is none
  * @param relays whether the peer is an edge that relays traffic for this node
  * @param edgeRelayRoutes the routes that send traffic for the peer through a relay edge
- * @param barred local addresses that tunnels to the peer must not use, because their uplinks have exhausted their data budgets
+ * @param barred local addresses that tunnels to the peer must not use, because their uplinks have
+ *     exhausted their data budgets
  */
 public record AlternatePaths(
-        boolean elsewhere,
+        boolean usesOtherConnector,
         @Nullable Punch punch,
         int tcpPort,
         @Nullable Connection overUdp,
-        @Nullable Assigned assigned,
+        @Nullable WorkerAssignment assigned,
         boolean relays,
-        List<PathRoute> byEdge,
+        List<PathRoute> edgeRelayRoutes,
         List<IpAddress> barred) {
     public static final AlternatePaths NONE =
             new AlternatePaths(false, null, 0, null, false, List.of());
 
     public AlternatePaths {
-        byEdge = List.copyOf(byEdge);
+        edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
         barred = List.copyOf(barred);
     }
 
     /**
-     * Creates the options that follow from the records alone, without TCP fallback or barred addresses.
+     * Creates the options that follow from the records alone, without TCP fallback or barred
+     * addresses.
      */
     AlternatePaths(
-            boolean elsewhere,
+            boolean usesOtherConnector,
             @Nullable Punch punch,
             int tcpPort,
-            @Nullable Assigned assigned,
+            @Nullable WorkerAssignment assigned,
             boolean relays,
-            List<PathRoute> byEdge) {
-        this(elsewhere, punch, tcpPort, null, assigned, relays, byEdge, List.of());
+            List<PathRoute> edgeRelayRoutes) {
+        this(
+                usesOtherConnector,
+                punch,
+                tcpPort,
+                null,
+                assigned,
+                relays,
+                edgeRelayRoutes,
+                List.of());
     }
 
-    AlternatePaths insteadOf(Connection udp) {
-        return new AlternatePaths(false, punch, tcpPort, udp, assigned, relays, byEdge, barred);
-    }
-
-    AlternatePaths barring(List<IpAddress> own) {
+    AlternatePaths withUdpConnection(Connection udp) {
         return new AlternatePaths(
-                elsewhere, punch, tcpPort, overUdp, assigned, relays, byEdge, own);
+                false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, barred);
+    }
+
+    AlternatePaths withBarred(List<IpAddress> own) {
+        return new AlternatePaths(
+                usesOtherConnector,
+                punch,
+                tcpPort,
+                overUdp,
+                assigned,
+                relays,
+                edgeRelayRoutes,
+                own);
     }
 
     /**
-     * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used while the worker is unreachable.
+     * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
+     * while the worker is unreachable.
      */
-    public record Assigned(IkeWorker worker, int mainPort) {}
+    public record WorkerAssignment(IkeWorker worker, int mainPort) {}
 
-    /**
-     * The external NAT mappings of the two ends of a hole-punched tunnel.
-     */
-    public record Punch(NatMapping here, NatMapping there) {}
+    /** The external NAT mappings of the two ends of a hole-punched tunnel. */
+    public record Punch(NatMapping local, NatMapping remote) {}
 }

@@ -10,16 +10,21 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The part of a node's plan that handles traffic between cloud and edge, apart from tunnels and the packet filter.
- * @param gateways the node's own addresses in the pod network of another CNI plugin, one per IP family
- * @param connectorAddresses the corresponding addresses of the connectors, if this node reaches the connectors through that CNI plugin
- * @param connectorsByPrefix for each edge prefix, the connector addresses through which it is reachable, in order of preference
+ * The part of a node's plan that handles traffic between cloud and edge, apart from tunnels and the
+ * packet filter.
+ *
+ * @param gateways the node's own addresses in the pod network of another CNI plugin, one per IP
+ *     family
+ * @param connectorAddresses the corresponding addresses of the connectors, if this node reaches the
+ *     connectors through that CNI plugin
+ * @param connectorsByPrefix for each edge prefix, the connector addresses through which it is
+ *     reachable, in order of preference
  * @param hosts the address translation for traffic between pods and hosts on the other side
  */
 public record CloudPlan(
         List<IpAddress> gateways,
-        List<IpAddress> connector,
-        SortedMap<Cidr, List<IpAddress>> behind,
+        List<IpAddress> connectorAddresses,
+        SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
         HostNat hosts) {
 
     public static final CloudPlan NONE =
@@ -27,7 +32,7 @@ public record CloudPlan(
 
     public CloudPlan {
         gateways = List.copyOf(gateways);
-        connector = List.copyOf(connector);
-        behind = Collections.unmodifiableSortedMap(new TreeMap<>(behind));
+        connectorAddresses = List.copyOf(connectorAddresses);
+        connectorsByPrefix = Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByPrefix));
     }
 }

@@ -10,7 +10,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud. On a node whose pods use another CNI plugin, only the edge prefixes fail closed, so that traffic within the cloud never depends on a record.
+ * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud.
+ * On a node whose pods use another CNI plugin, only the edge prefixes fail closed, so that traffic
+ * within the cloud never depends on a record.
  */
 final class CloudPlanner {
 
@@ -28,23 +30,23 @@ final class CloudPlanner {
     private final View view;
     private final NodeGrant own;
     private final CloudNetwork cloud;
-    private final HostConfig defaults;
-    private final Reason why;
+    private final HostConfig config;
+    private final Reason reason;
     private final SortedMap<String, Planned<IpResource>> ip;
     private final SortedMap<String, Planned<FilterResource>> filter;
 
     CloudPlanner(
             Plan plan,
             View view,
-            Believed<FabricSettings> settings,
+            Trusted<FabricSettings> settings,
             NodeGrant own,
-            HostConfig defaults) {
+            HostConfig config) {
         this.plan = plan;
         this.view = view;
         this.own = own;
         this.cloud = settings.payload().cloud();
-        this.defaults = defaults;
-        this.why = new Reason(RULE, List.of(settings.record()));
+        this.config = config;
+        this.reason = new Reason(RULE, List.of(settings.record()));
         this.ip = new TreeMap<>(plan.ip());
         this.filter = new TreeMap<>(plan.filter());
     }
@@ -53,58 +55,61 @@ final class CloudPlanner {
         if (own.access().denied()) {
             return plan;
         }
-        var added = own.isEdge() ? ofEdge() : ofCloud();
+        var added = own.isEdge() ? planEdge() : planCloudNode();
         return plan.with(ip, filter, added);
     }
 
-    private CloudPlan ofEdge() {
-        var far = new TreeSet<>(defaults.served(cloud.pods()));
+    private CloudPlan planEdge() {
+        var remotePods = new TreeSet<>(config.supported(cloud.pods()));
         for (var here : own.podCidrs()) {
-            for (var there : far) {
+            for (var there : remotePods) {
                 if (here.isV6() == there.isV6()) {
-                    put(filter, new Pair(here, there), why);
-                    put(filter, new Pair(there, here), why);
+                    put(filter, new Pair(here, there), reason);
+                    put(filter, new Pair(there, here), reason);
                 }
             }
         }
-        connectors().forEach(grant -> far.addAll(defaults.served(grant.podCidrs())));
-        var hosts = new HostNat(own.podCidrs(), far, cloud.hosts(), hostsOf(own), List.of());
+        connectors().forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
+        var hosts = new HostNat(own.podCidrs(), remotePods, cloud.hosts(), hostsOf(own), List.of());
         return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
     }
 
-    private CloudPlan ofCloud() {
-        var open = new TreeSet<Cidr>();
+    private CloudPlan planCloudNode() {
+        var openEdges = new TreeSet<Cidr>();
         var others = new TreeMap<IpAddress, IpAddress>();
         var edges =
                 view.grants().values().stream().filter(grant -> grant.payload().isEdge()).toList();
         for (var edge : edges) {
             if (!edge.payload().access().denied()) {
-                open.addAll(defaults.served(edge.payload().podCidrs()));
+                openEdges.addAll(config.supported(edge.payload().podCidrs()));
                 others.putAll(hostsOf(edge.payload()));
             }
         }
         var addresses = new TreeMap<>(cloud.hosts());
         addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
-        if (!cloud.attaches(own)) {
-            var hosts = new HostNat(own.podCidrs(), open, others, addresses, List.of());
+        if (!cloud.usesForeignCni(own)) {
+            var hosts = new HostNat(own.podCidrs(), openEdges, others, addresses, List.of());
             return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
         }
-        edges.forEach(this::guard);
-        var pods = defaults.served(cloud.pods());
-        var gateways = cloud.probes(own);
-        var hosts = new HostNat(pods, open, others, addresses, gateways);
+        edges.forEach(this::failClosed);
+        var pods = config.supported(cloud.pods());
+        var gateways = cloud.probeAddresses(own);
+        var hosts = new HostNat(pods, openEdges, others, addresses, gateways);
         if (!own.isConnector()) {
-            return new CloudPlan(gateways, probes(connectors()), behind(), hosts);
+            return new CloudPlan(
+                    gateways, probeAddresses(connectors()), connectorsByPrefix(), hosts);
         }
-        pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), why));
-        open.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), why));
+        pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), reason));
+        openEdges.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), reason));
         return new CloudPlan(gateways, List.of(), new TreeMap<>(), hosts);
     }
 
-    private void guard(Believed<NodeGrant> edge) {
+    private void failClosed(Trusted<NodeGrant> edge) {
         var closed =
-                new Reason("fail closed: edges are reachable only through a connector", List.of(edge.record()));
-        for (var cidr : defaults.served(edge.payload().podCidrs())) {
+                new Reason(
+                        "fail closed: edges are reachable only through a connector",
+                        List.of(edge.record()));
+        for (var cidr : config.supported(edge.payload().podCidrs())) {
             put(ip, new IpResource.EdgeRoute(cidr, null), closed);
             if (own.isConnector()) {
                 put(filter, new FilterResource.Cluster(cidr), closed);
@@ -113,31 +118,34 @@ final class CloudPlanner {
     }
 
     /**
-     * Returns, for each edge prefix, the connector addresses in order of preference. The connector through which the edge sends comes first, so that replies take the same path.
+     * Returns, for each edge prefix, the connector addresses in order of preference. The connector
+     * through which the edge sends comes first, so that replies take the same path.
      */
-    private SortedMap<Cidr, List<IpAddress>> behind() {
-        var behind = new TreeMap<Cidr, List<IpAddress>>();
+    private SortedMap<Cidr, List<IpAddress>> connectorsByPrefix() {
+        var connectorsByPrefix = new TreeMap<Cidr, List<IpAddress>>();
         view.grants()
                 .forEach((node, grant) -> {
                     var edge = grant.payload();
                     if (edge.isEdge() && !edge.access().denied()) {
-                        var by =
-                                probes(
-                                        Connectors.leadingTo(node, view).stream()
+                        var addresses =
+                                probeAddresses(
+                                        ConnectorSelection.forReaching(node, view).stream()
                                                 .filter(each -> plan.peers().containsKey(each))
                                                 .map(this::grant));
-                        defaults.served(edge.podCidrs()).forEach(cidr -> behind.put(cidr, by));
+                        config.supported(edge.podCidrs())
+                                .forEach(cidr -> connectorsByPrefix.put(cidr, addresses));
                     }
                 });
-        return behind;
+        return connectorsByPrefix;
     }
 
-    private List<IpAddress> probes(Stream<NodeGrant> connectors) {
-        return connectors.flatMap(connector -> cloud.probes(connector).stream()).toList();
+    private List<IpAddress> probeAddresses(Stream<NodeGrant> connectors) {
+        return connectors.flatMap(connector -> cloud.probeAddresses(connector).stream()).toList();
     }
 
     /**
-     * Returns the grants of the connectors that this node peers with. Only meaningful on a node that is not a connector.
+     * Returns the grants of the connectors that this node peers with. Only meaningful on a node
+     * that is not a connector.
      */
     private Stream<NodeGrant> connectors() {
         return plan.peers().values().stream()
@@ -146,7 +154,7 @@ final class CloudPlanner {
     }
 
     private NodeGrant grant(Subject node) {
-        return TunnelEnd.granted(view, node).says();
+        return TunnelEnd.withoutEndpoints(view, node).payload();
     }
 
     private static SortedMap<IpAddress, IpAddress> hostsOf(NodeGrant edge) {
@@ -159,7 +167,7 @@ final class CloudPlanner {
     }
 
     private static <R extends Resource> void put(
-            SortedMap<String, Planned<R>> all, R resource, Reason why) {
-        all.putIfAbsent(resource.key(), new Planned<>(resource, why));
+            SortedMap<String, Planned<R>> all, R resource, Reason reason) {
+        all.putIfAbsent(resource.key(), new Planned<>(resource, reason));
     }
 }

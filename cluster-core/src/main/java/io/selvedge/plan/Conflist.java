@@ -9,7 +9,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The CNI network configuration list of a node (CNI specification 0.4.0). It chains the bridge plugin with host-local IPAM, then the portmap and bandwidth plugins.
+ * The CNI network configuration list of a node (CNI specification 0.4.0). It chains the bridge
+ * plugin with host-local IPAM, then the portmap and bandwidth plugins.
+ *
  * @param mtu the MTU of pod interfaces, in bytes
  */
 public record Conflist(String name, String bridge, int mtu, SortedSet<Cidr> podCidrs)

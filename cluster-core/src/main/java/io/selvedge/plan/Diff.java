@@ -10,7 +10,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The minimal set of changes that brings the host's resources in line with the plan. Applying it to the observed state gives the desired state, and it is empty if the two are equal.
+ * The minimal set of changes that brings the host's resources in line with the plan. Applying it to
+ * the observed state gives the desired state, and it is empty if the two are equal.
+ *
  * @param remove the sorted keys of the resources that exist but are not planned
  * @param add the resources that are planned but do not exist, sorted by key
  */
@@ -20,9 +22,7 @@ public record Diff<R extends Resource>(SortedSet<String> remove, List<Planned<R>
         add = List.copyOf(add);
     }
 
-/**
-     * Compares the keys of the observed resources with the desired resources.
-     */
+    /** Compares the keys of the observed resources with the desired resources. */
     public static <R extends Resource> Diff<R> between(
             SortedSet<String> observed, SortedMap<String, Planned<R>> desired) {
         var remove = new TreeSet<>(observed);

@@ -12,68 +12,80 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the direct path between two nodes: the node that initiates the tunnel and the addresses that it connects to. Both ends compute the same value.
+ * Describes the direct path between two nodes: the node that initiates the tunnel and the addresses
+ * that it connects to. Both ends compute the same value.
+ *
  * @param initiator the only end that initiates IKE
  * @param addresses the underlay addresses of the responder, in order of preference
  */
 record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
 
     /**
-     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes are in different sites, both know their NAT mappings, and at least one mapping is endpoint-independent. The end whose port is harder to predict initiates, because the other end's NAT may admit it based on its address alone.
+     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes
+     * are in different sites, both know their NAT mappings, and at least one mapping is
+     * endpoint-independent. The end whose port is harder to predict initiates, because the other
+     * end's NAT may admit it based on its address alone.
      */
-    static @Nullable DirectPath punched(TunnelEnd a, TunnelEnd b) {
-        var ofA = a.mapping();
-        var ofB = b.mapping();
-        if (ofA == null
-                || ofB == null
-                || a.says().site().equals(b.says().site())
-                || (ofA.payload().varies() && ofB.payload().varies())) {
+    static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
+        var mappingA = a.mapping();
+        var mappingB = b.mapping();
+        if (mappingA == null
+                || mappingB == null
+                || a.payload().site().equals(b.payload().site())
+                || (mappingA.payload().varies() && mappingB.payload().varies())) {
             return null;
         }
-        int order = Integer.compare(hardness(ofA.payload()), hardness(ofB.payload()));
-        boolean byA = order == 0 ? a.node().compareTo(b.node()) < 0 : order > 0;
-        var at = (byA ? ofB : ofA).payload();
+        int order =
+                Integer.compare(
+                        portUnpredictability(mappingA.payload()),
+                        portUnpredictability(mappingB.payload()));
+        boolean aInitiates = order == 0 ? a.node().compareTo(b.node()) < 0 : order > 0;
+        var at = (aInitiates ? mappingB : mappingA).payload();
         var rule =
                 "both are behind NAT; %s is mapped to %s port %d"
-                        .formatted((byA ? b : a).says().name(), at.address(), at.port());
+                        .formatted((aInitiates ? b : a).payload().name(), at.address(), at.port());
         var records =
-                byA ? List.of(ofA.record(), ofB.record()) : List.of(ofB.record(), ofA.record());
+                aInitiates
+                        ? List.of(mappingA.record(), mappingB.record())
+                        : List.of(mappingB.record(), mappingA.record());
         return new DirectPath(
                 Via.DIRECT,
-                (byA ? a : b).node(),
+                (aInitiates ? a : b).node(),
                 List.of(at.address()),
                 at.port(),
                 new Reason(rule, records));
     }
 
-    private static int hardness(NatMapping mapping) {
+    private static int portUnpredictability(NatMapping mapping) {
         return mapping.varies() ? 2 : mapping.port() == IpsecResource.Connection.NAT_PORT ? 0 : 1;
     }
 
     /**
-     * Returns the best direct path without hole punching, or null if there is none, for example because both nodes are behind NAT.
+     * Returns the best direct path without hole punching, or null if there is none, for example
+     * because both nodes are behind NAT.
      */
     static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
         boolean ordered = a.node().compareTo(b.node()) <= 0;
         var low = ordered ? a : b;
         var high = ordered ? b : a;
-        if (low.says().site().equals(high.says().site())) {
+        if (low.payload().site().equals(high.payload().site())) {
             return onLan(low, high);
         }
-        var toLow = reachable(low);
-        var toHigh = reachable(high);
+        var toLow = publicEndpoint(low);
+        var toHigh = publicEndpoint(high);
         if (toHigh != null) {
-            var why = toLow == null ? behindNat(low) : low.says().name() + " initiates";
+            var why = toLow == null ? behindNat(low) : low.payload().name() + " initiates";
             return toHigh.from(low, why);
         }
         return toLow == null ? null : toLow.from(high, behindNat(high));
     }
 
     /**
-     * Describes a node that is behind NAT. The text uses the node's name because both ends must produce the same reason.
+     * Describes a node that is behind NAT. The text uses the node's name because both ends must
+     * produce the same reason.
      */
     private static String behindNat(TunnelEnd end) {
-        return end.says().name() + " is behind NAT";
+        return end.payload().name() + " is behind NAT";
     }
 
     private static @Nullable DirectPath onLan(TunnelEnd low, TunnelEnd high) {
@@ -83,7 +95,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         }
         var reason =
                 new Reason(
-                        "both are on the LAN of site " + high.says().site(),
+                        "both are on the LAN of site " + high.payload().site(),
                         List.of(high.grant().record(), endpoint.record()));
         return new DirectPath(
                 Via.LAN,
@@ -93,29 +105,28 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                 reason);
     }
 
-    /**
-     * The public addresses of a node, and the records from which they are taken.
-     */
-    private record Reachable(String name, List<IpAddress> says, int port, List<String> records) {
+    /** The public addresses of a node, and the records from which they are taken. */
+    private record PublicEndpoint(
+            String name, List<IpAddress> addresses, int port, List<String> records) {
         DirectPath from(TunnelEnd initiator, String why) {
-            var at = says.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
+            var at = addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
             var rule =
                     "%s is reachable at %s%s; %s"
                             .formatted(name, at, port == 0 ? "" : " port " + port, why);
             return new DirectPath(
                     Via.DIRECT,
                     initiator.node(),
-                    says,
+                    addresses,
                     port == 0 ? IpsecResource.Connection.IKE_PORT : port,
                     new Reason(rule, records));
         }
     }
 
-    private static @Nullable Reachable reachable(TunnelEnd end) {
-        var addresses = new ArrayList<>(end.says().publicAddresses());
+    private static @Nullable PublicEndpoint publicEndpoint(TunnelEnd end) {
+        var addresses = new ArrayList<>(end.payload().publicAddresses());
         var records = new ArrayList<String>(List.of(end.grant().record()));
         var seen = end.observation();
-        int port = addresses.isEmpty() ? 0 : end.says().publicPort();
+        int port = addresses.isEmpty() ? 0 : end.payload().publicPort();
         if (port == 0 && seen != null && !seen.payload().behindNat()) {
             if (!addresses.contains(seen.payload().address())) {
                 addresses.add(seen.payload().address());
@@ -124,6 +135,6 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         }
         return addresses.isEmpty()
                 ? null
-                : new Reachable(end.says().name(), addresses, port, records);
+                : new PublicEndpoint(end.payload().name(), addresses, port, records);
     }
 }

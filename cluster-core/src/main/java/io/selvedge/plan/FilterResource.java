@@ -9,22 +9,29 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/**
- * A resource that Selvedge manages in its own nftables table.
- */
+/** A resource that Selvedge manages in its own nftables table. */
 public sealed interface FilterResource extends Resource {
 
     /**
-     * The fixed chains and rules of the nftables table. They change only with the software version, a setting, or the set of nodes that run the authority.
-     * @param tunnelDevices the devices that deliver decrypted packets and accept packets for encryption
-     * @param localDevices the devices with local pods and local addresses: Selvedge's own device and the CNI bridge
+     * The fixed chains and rules of the nftables table. They change only with the software version,
+     * a setting, or the set of nodes that run the authority.
+     *
+     * @param tunnelDevices the devices that deliver decrypted packets and accept packets for
+     *     encryption
+     * @param localDevices the devices with local pods and local addresses: Selvedge's own device
+     *     and the CNI bridge
      * @param controlPort the UDP port for gossip between fabric addresses
      * @param gatewayPort the UDP port for reports between fabric addresses
      * @param clusterPort the TCP port of the Akka cluster between fabric addresses
-     * @param apiPort the TCP port of the authority's API between fabric addresses; 0 if the port is not open
-     * @param asymmetric whether replies to traffic that this node relays may return through another connector
-     * @param protectedCidrs the prefixes that cover all protected addresses, so that other packets can be accepted early; empty if they are not known
-     * @param rateLimitExempt on a connector or cloud node, the fabric addresses that are exempt from the TCP rate limit: the node's own and those of the authority nodes; empty on other nodes, which have no such limit
+     * @param apiPort the TCP port of the authority's API between fabric addresses; 0 if the port is
+     *     not open
+     * @param asymmetric whether replies to traffic that this node relays may return through another
+     *     connector
+     * @param protectedCidrs the prefixes that cover all protected addresses, so that other packets
+     *     can be accepted early; empty if they are not known
+     * @param rateLimitExempt on a connector or cloud node, the fabric addresses that are exempt
+     *     from the TCP rate limit: the node's own and those of the authority nodes; empty on other
+     *     nodes, which have no such limit
      */
     record Skeleton(
             SortedSet<String> tunnelDevices,
@@ -33,19 +40,19 @@ public sealed interface FilterResource extends Resource {
             int gatewayPort,
             int clusterPort,
             int apiPort,
-            boolean oneWay,
-            SortedSet<Cidr> within,
-            SortedSet<IpAddress> unpaced)
+            boolean asymmetric,
+            SortedSet<Cidr> protectedCidrs,
+            SortedSet<IpAddress> rateLimitExempt)
             implements FilterResource {
         public Skeleton {
-            unpaced = Collections.unmodifiableSortedSet(new TreeSet<>(unpaced));
-            within = Collections.unmodifiableSortedSet(new TreeSet<>(within));
+            rateLimitExempt = Collections.unmodifiableSortedSet(new TreeSet<>(rateLimitExempt));
+            protectedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(protectedCidrs));
             tunnelDevices = Collections.unmodifiableSortedSet(new TreeSet<>(tunnelDevices));
             localDevices = Collections.unmodifiableSortedSet(new TreeSet<>(localDevices));
         }
 
-        public boolean isHub() {
-            return !unpaced.isEmpty();
+        public boolean limitsTcpRate() {
+            return !rateLimitExempt.isEmpty();
         }
 
         @Override
@@ -58,20 +65,27 @@ public sealed interface FilterResource extends Resource {
                                     gatewayPort,
                                     clusterPort,
                                     apiPort)
-                    + (oneWay ? " one-way" : "")
-                    + within.stream().map(prefix -> " " + prefix).collect(Collectors.joining())
-                    + (isHub() ? " unpaced " + unpaced : "");
+                    + (asymmetric ? " one-way" : "")
+                    + protectedCidrs.stream()
+                            .map(prefix -> " " + prefix)
+                            .collect(Collectors.joining())
+                    + (limitsTcpRate() ? " unpaced " + rateLimitExempt : "");
         }
     }
 
     /**
-     * Allows packets from one prefix to another. Each pair covers one direction, so two nodes need two pairs.
+     * Allows packets from one prefix to another. Each pair covers one direction, so two nodes need
+     * two pairs.
      */
     record Pair(Cidr source, Cidr destination) implements FilterResource {
         public Pair {
             if (source.isV6() != destination.isV6()) {
                 throw new IllegalArgumentException(
-                        "source " + source + " and destination " + destination + " have different IP families");
+                        "source "
+                                + source
+                                + " and destination "
+                                + destination
+                                + " have different IP families");
             }
         }
 
@@ -80,24 +94,18 @@ public sealed interface FilterResource extends Resource {
             return key(source.toString(), destination.toString());
         }
 
-        /**
-         * Returns the pair for the opposite direction.
-         */
-        Pair back() {
+        /** Returns the pair for the opposite direction. */
+        Pair reversed() {
             return new Pair(/* source= */ destination, /* destination= */ source);
         }
 
-        /**
-         * Returns the resource key of a pair, given the text form of its two prefixes.
-         */
+        /** Returns the resource key of a pair, given the text form of its two prefixes. */
         static String key(String source, String destination) {
             return "pair " + source + " " + destination;
         }
     }
 
-    /**
-     * A pod CIDR of the local node.
-     */
+    /** A pod CIDR of the local node. */
     record OwnPods(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -106,7 +114,8 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link Pair} allows them, and never outside a tunnel.
+     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link Pair}
+     * allows them, and never outside a tunnel.
      */
     record Cluster(Cidr cidr) implements FilterResource {
         @Override
@@ -116,7 +125,8 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * The prefix of all fabric addresses. The filter allows control traffic, Akka cluster traffic and ICMP echo within it.
+     * The prefix of all fabric addresses. The filter allows control traffic, Akka cluster traffic
+     * and ICMP echo within it.
      */
     record Fabric(Cidr cidr) implements FilterResource {
         @Override
@@ -126,7 +136,8 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * A prefix of the host's own network that overlaps a prefix of the fabric. The host may exchange traffic with it outside the tunnels.
+     * A prefix of the host's own network that overlaps a prefix of the fabric. The host may
+     * exchange traffic with it outside the tunnels.
      */
     record Underlay(Cidr cidr) implements FilterResource {
         @Override
@@ -136,7 +147,8 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * An {@link Underlay} prefix that contains no pod or fabric addresses, so local pods may also exchange traffic with it.
+     * An {@link Underlay} prefix that contains no pod or fabric addresses, so local pods may also
+     * exchange traffic with it.
      */
     record Lan(Cidr cidr) implements FilterResource {
         @Override
@@ -146,7 +158,8 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * A prefix of cloud pods that use another CNI plugin. These pods may exchange traffic with every {@link OpenEdge}.
+     * A prefix of cloud pods that use another CNI plugin. These pods may exchange traffic with
+     * every {@link OpenEdge}.
      */
     record CloudPods(Cidr cidr) implements FilterResource {
         @Override
@@ -155,9 +168,7 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /**
-     * A pod CIDR of an edge that allows traffic with the cloud.
-     */
+    /** A pod CIDR of an edge that allows traffic with the cloud. */
     record OpenEdge(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -165,9 +176,7 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /**
-     * A service CIDR. The filter drops packets to it that no service rule has translated.
-     */
+    /** A service CIDR. The filter drops packets to it that no service rule has translated. */
     record Services(Cidr cidr) implements FilterResource {
         @Override
         public String key() {

@@ -12,18 +12,23 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The address translation that lets pods reach hosts on the other side (cloud or edge) at their Kubernetes node addresses. A node address cannot be routed into a tunnel, because it may be the tunnel's own endpoint. Packets are therefore sent to the gateway address of the node's pod CIDR instead.
+ * The address translation that lets pods reach hosts on the other side (cloud or edge) at their
+ * Kubernetes node addresses. A node address cannot be routed into a tunnel, because it may be the
+ * tunnel's own endpoint. Packets are therefore sent to the gateway address of the node's pod CIDR
+ * instead.
+ *
  * @param pods the pod prefixes whose packets to {@code remoteGateways} are translated
  * @param remotePods the pod prefixes on the other side
  * @param remoteGateways the gateway address for each node address on the other side
  * @param localGateways the gateway address for each node address of the local node
- * @param senders the source addresses for packets to {@code remotePods} that do not come from a pod, such as NodePort traffic
+ * @param senders the source addresses for packets to {@code remotePods} that do not come from a
+ *     pod, such as NodePort traffic
  */
 public record HostNat(
         SortedSet<Cidr> pods,
-        SortedSet<Cidr> far,
-        SortedMap<IpAddress, IpAddress> others,
-        SortedMap<IpAddress, IpAddress> own,
+        SortedSet<Cidr> remotePods,
+        SortedMap<IpAddress, IpAddress> remoteGateways,
+        SortedMap<IpAddress, IpAddress> localGateways,
         List<IpAddress> senders) {
 
     static final HostNat NONE =
@@ -32,13 +37,13 @@ public record HostNat(
 
     public HostNat {
         pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
-        far = Collections.unmodifiableSortedSet(Cidr.merged(far));
-        others = Collections.unmodifiableSortedMap(new TreeMap<>(others));
-        own = Collections.unmodifiableSortedMap(new TreeMap<>(own));
+        remotePods = Collections.unmodifiableSortedSet(Cidr.merged(remotePods));
+        remoteGateways = Collections.unmodifiableSortedMap(new TreeMap<>(remoteGateways));
+        localGateways = Collections.unmodifiableSortedMap(new TreeMap<>(localGateways));
         senders = List.copyOf(senders);
     }
 
     public boolean isEmpty() {
-        return others.isEmpty() && own.isEmpty() && senders.isEmpty();
+        return remoteGateways.isEmpty() && localGateways.isEmpty() && senders.isEmpty();
     }
 }

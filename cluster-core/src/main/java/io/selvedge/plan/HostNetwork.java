@@ -18,7 +18,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The prefixes and routes of the host's own (underlay) network. A host prefix can overlap a fabric prefix, for example a factory LAN in 10.0.0.0/8 or an uplink behind carrier-grade NAT. The host's network then takes precedence, because the node cannot work without its underlay.
+ * The prefixes and routes of the host's own (underlay) network. A host prefix can overlap a fabric
+ * prefix, for example a factory LAN in 10.0.0.0/8 or an uplink behind carrier-grade NAT. The host's
+ * network then takes precedence, because the node cannot work without its underlay.
+ *
  * @param routers the next hop of each non-default route, such as the routes of another CNI plugin
  */
 public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> routers) {
@@ -29,29 +32,30 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         routers = Collections.unmodifiableSortedMap(new TreeMap<>(routers));
     }
 
-    /**
-     * The next hop of a route on the host.
-     */
+    /** The next hop of a route on the host. */
     public record Router(IpAddress address, String device) {}
 
     /**
-     * Returns the plan of a cloud agent with its edge routes resolved. Each edge prefix is routed to the next hop that the host uses to reach a connector's pods.
-     * @param unresponsive the connector addresses that have stopped answering probes and must not be used
+     * Returns the plan of a cloud agent with its edge routes resolved. Each edge prefix is routed
+     * to the next hop that the host uses to reach a connector's pods.
+     *
+     * @param unresponsive the connector addresses that have stopped answering probes and must not
+     *     be used
      */
-    public Plan routed(Plan plan, Set<IpAddress> silent) {
+    public Plan withEdgeRoutes(Plan plan, Set<IpAddress> unresponsive) {
         var cloud = plan.cloud();
-        if (cloud.connector().isEmpty()) {
+        if (cloud.connectorAddresses().isEmpty()) {
             return plan;
         }
         var ip = new TreeMap<>(plan.ip());
         var hops = new HashMap<IpAddress, IpResource.Hop>();
-        for (var connector : cloud.connector()) {
-            var hop = silent.contains(connector) ? null : hop(connector, cloud.gateways());
+        for (var connector : cloud.connectorAddresses()) {
+            var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
             if (hop != null) {
                 hops.put(connector, hop);
             }
         }
-        cloud.behind()
+        cloud.connectorsByPrefix()
                 .forEach((to, connectors) ->
                         connectors.stream()
                                 .filter(connector ->
@@ -60,12 +64,13 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                 .findFirst()
                                 .ifPresent(connector -> {
                                     var route = new IpResource.EdgeRoute(to, hops.get(connector));
-                                    var why =
+                                    var reason =
                                             new Reason(
-                                                    "follows the cloud's route to the connector address " + connector,
+                                                    "follows the cloud's route to the connector address "
+                                                            + connector,
                                                     List.of());
                                     ip.remove(new IpResource.EdgeRoute(to, null).key());
-                                    ip.put(route.key(), new Planned<>(route, why));
+                                    ip.put(route.key(), new Planned<>(route, reason));
                                 }));
 
         return plan.with(ip, plan.filter(), cloud);
@@ -82,17 +87,13 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         return null;
     }
 
-    /**
-     * Returns whether the address is in a local prefix or is reached by a non-default route.
-     */
-    boolean isNear(IpAddress address) {
+    /** Returns whether the address is in a local prefix or is reached by a non-default route. */
+    boolean hasSpecificRoute(IpAddress address) {
         return Stream.concat(prefixes.stream(), routers.keySet().stream())
                 .anyMatch(prefix -> prefix.contains(address));
     }
 
-    /**
-     * Returns each host prefix that overlaps a fabric prefix, mapped to that fabric prefix.
-     */
+    /** Returns each host prefix that overlaps a fabric prefix, mapped to that fabric prefix. */
     public SortedMap<Cidr, Cidr> overlaps(View view) {
         var overlaps = new TreeMap<Cidr, Cidr>();
         var settings = view.settings();
@@ -111,9 +112,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
     }
 
     /**
-     * Returns the plan with exceptions that keep the host's own network reachable where it overlaps the fabric. Returns the same plan if nothing overlaps.
+     * Returns the plan with exceptions that keep the host's own network reachable where it overlaps
+     * the fabric. Returns the same plan if nothing overlaps.
      */
-    public Plan sparedBy(Plan plan, View view) {
+    public Plan withOverlapExceptions(Plan plan, View view) {
         var overlaps = overlaps(view);
         if (overlaps.isEmpty()) {
             return plan;
@@ -127,22 +129,23 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             }
         }
         overlaps.forEach((prefix, other) -> {
-            var why = new Reason("the host's own network overlaps " + other, List.of());
+            var reason = new Reason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {
-                var rule = new IpResource.NearRule(prefix, device, HostConfig.NEAR_PRIORITY);
-                ip.put(rule.key(), new Planned<>(rule, why));
+                var rule =
+                        new IpResource.UnderlayRule(prefix, device, HostConfig.UNDERLAY_PRIORITY);
+                ip.put(rule.key(), new Planned<>(rule, reason));
             });
             var host = new FilterResource.Underlay(prefix);
-            filter.put(host.key(), new Planned<>(host, why));
-            if (isFree(prefix, view)) {
+            filter.put(host.key(), new Planned<>(host, reason));
+            if (isUnusedByFabric(prefix, view)) {
                 var lan = new FilterResource.Lan(prefix);
-                filter.put(lan.key(), new Planned<>(lan, why));
+                filter.put(lan.key(), new Planned<>(lan, reason));
             }
         });
         return plan.with(ip, filter, plan.cloud());
     }
 
-    private static boolean isFree(Cidr prefix, View view) {
+    private static boolean isUnusedByFabric(Cidr prefix, View view) {
         return view.grants().values().stream()
                 .noneMatch(grant ->
                         prefix.contains(grant.payload().fabricAddress())

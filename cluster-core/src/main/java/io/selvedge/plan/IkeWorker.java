@@ -9,12 +9,16 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * One of the additional IKE daemons across which a connector distributes its tunnels. A daemon's cost per tunnel, and per packet with userspace ESP, grows with its number of tunnels. The main daemon still accepts connections from any node. See ADR 6.
+ * One of the additional IKE daemons across which a connector distributes its tunnels. A daemon's
+ * cost per tunnel, and per packet with userspace ESP, grows with its number of tunnels. The main
+ * daemon still accepts connections from any node. See ADR 6.
+ *
  * @param number the worker number, from 1 to {@value #COUNT}
  */
 public record IkeWorker(int number) {
     /**
-     * The number of IKE workers on a connector. It is not configurable, because a node that was offline during a change would connect to a worker that does not know the node.
+     * The number of IKE workers on a connector. It is not configurable, because a node that was
+     * offline during a change would connect to a worker that does not know the node.
      */
     public static final int COUNT = 8;
 
@@ -23,69 +27,65 @@ public record IkeWorker(int number) {
 
     public static final List<String> DEVICES = ALL.stream().map(IkeWorker::device).toList();
 
-    /**
-     * The UDP ports of all workers, formatted as a range.
-     */
+    /** The UDP ports of all workers, formatted as a range. */
     public static final String PORTS = ALL.getFirst().port() + "-" + ALL.getLast().port();
 
     public IkeWorker {
         if (number < 1 || number > COUNT) {
             throw new IllegalArgumentException(
-                    "invalid IKE worker number %d: must be between 1 and %d".formatted(number, COUNT));
+                    "invalid IKE worker number %d: must be between 1 and %d"
+                            .formatted(number, COUNT));
         }
     }
 
     /**
-     * Returns the worker assigned to the node with the given fabric address. Fabric addresses are allocated sequentially, so the workers get equal numbers of nodes.
+     * Returns the worker assigned to the node with the given fabric address. Fabric addresses are
+     * allocated sequentially, so the workers get equal numbers of nodes.
      */
     public static IkeWorker of(IpAddress fabricAddress) {
         byte[] bytes = fabricAddress.bytes().toArray();
         return ALL.get(Math.floorMod(bytes[bytes.length - 1], COUNT));
     }
 
-    /**
-     * Returns whether the plan belongs to a connector that runs IKE workers.
-     */
-    public static boolean areIn(Plan plan) {
+    /** Returns whether the plan belongs to a connector that runs IKE workers. */
+    public static boolean areEnabled(Plan plan) {
         return plan.ip().containsKey(new IpResource.Forwarder(DEVICES.getLast()).key());
     }
 
-    /**
-     * Returns the worker's UDP port for IKE and ESP.
-     */
+    /** Returns the worker's UDP port for IKE and ESP. */
     public int port() {
         return 4510 + number;
     }
 
     /**
-     * Returns the name of the worker's tunnel device. The numbering continues from the main daemon's {@link HostConfig#RELAY_DEVICE}.
+     * Returns the name of the worker's tunnel device. The numbering continues from the main
+     * daemon's {@link HostConfig#RELAY_DEVICE}.
      */
     public String device() {
         return "ipsec" + number;
     }
 
-    /**
-     * Returns the routing table into which the worker installs its routes.
-     */
+    /** Returns the routing table into which the worker installs its routes. */
     public int table() {
         return 230 + number;
     }
 
     /**
-     * Returns the resources from {@link Plan#relay} that this worker loads, or an empty map if the plan does not use workers.
+     * Returns the resources from {@link Plan#relay} that this worker loads, or an empty map if the
+     * plan does not use workers.
      */
-    public SortedMap<String, Planned<IpsecResource>> share(Plan plan) {
-        var share = new TreeMap<String, Planned<IpsecResource>>();
-        if (areIn(plan)) {
-            share.putAll(plan.relay());
+    public SortedMap<String, Planned<IpsecResource>> resources(Plan plan) {
+        var resources = new TreeMap<String, Planned<IpsecResource>>();
+        if (areEnabled(plan)) {
+            resources.putAll(plan.relay());
             for (var peer : plan.peers().values()) {
-                var assigned = peer.detours().assigned();
+                var assigned = peer.alternates().assigned();
                 if (peer.connection() != null
                         && (assigned == null || !assigned.worker().equals(this))) {
-                    share.remove(peer.connection().key());
+                    resources.remove(peer.connection().key());
                 }
             }
         }
-        return share;
+        return resources;
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -20,51 +20,52 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a node's plan incrementally, recomputing only the parts that depend on changed records. Each result equals {@link Planner#plan} for the same view and shares its unchanged parts with the previous plan. If nothing changes, the previous plan object is returned. Not thread-safe.
+ * Computes a node's plan incrementally, recomputing only the parts that depend on changed records.
+ * Each result equals {@link Planner#plan} for the same view and shares its unchanged parts with the
+ * previous plan. If nothing changes, the previous plan object is returned. Not thread-safe.
  */
 public final class IncrementalPlanner {
     private final Subject self;
-    private final HostConfig defaults;
-    private final ViewDiff known = new ViewDiff();
-    private final Peers peers;
-    private final PrefixPairs pairs;
+    private final HostConfig config;
+    private final ViewDiff viewDiff = new ViewDiff();
+    private final IncrementalPeerPlanner peers;
+    private final PairFilterPlanner pairs;
     private final Map<Subject, IpAddress> authorities = new HashMap<>();
-    private SortedSet<IpAddress> unpaced = new TreeSet<>();
-    private @Nullable Believed<FabricSettings> settings;
-    private @Nullable Believed<NodeGrant> own;
-    private @Nullable NodeBaseline ground;
+    private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
+    private @Nullable Trusted<FabricSettings> settings;
+    private @Nullable Trusted<NodeGrant> own;
+    private @Nullable NodeBaseline baseline;
     private @Nullable Parts parts;
     private @Nullable Plan plan;
 
-    /**
-     * The last plan, including the additions of {@link CloudPlanner}.
-     */
-    private @Nullable Plan joined;
+    /** The last plan, including the additions of {@link CloudPlanner}. */
+    private @Nullable Plan planWithCloud;
 
-    public IncrementalPlanner(Subject self, HostConfig defaults) {
+    public IncrementalPlanner(Subject self, HostConfig config) {
         this.self = self;
-        this.defaults = defaults;
-        this.peers = new Peers(self, defaults);
-        this.pairs = new PrefixPairs(self);
+        this.config = config;
+        this.peers = new IncrementalPeerPlanner(self, config);
+        this.pairs = new PairFilterPlanner(self);
     }
 
     /**
-     * Returns the plan for the view. If planning throws an exception, the cached state is discarded and the next call plans from scratch.
+     * Returns the plan for the view. If planning throws an exception, the cached state is discarded
+     * and the next call plans from scratch.
      */
     public Plan next(View view) {
         try {
-            return planned(view);
+            return compute(view);
         } catch (RuntimeException bug) {
-            forget();
+            reset();
             throw bug;
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // Parts are replaced when they change.
-    private Plan planned(View view) {
-        var settings = served(view.settings());
+    private Plan compute(View view) {
+        var settings = supportedSettings(view.settings());
         if (settings == null) {
-            forget();
+            reset();
             return new Plan(
                     self,
                     null,
@@ -76,82 +77,83 @@ public final class IncrementalPlanner {
                     new TreeMap<>(),
                     CloudPlan.NONE);
         }
-        var own = granted(view.grant(self));
-        if (own == null || !defaults.serves(own.payload().fabricAddress().asCidr())) {
-            forget();
-            return closed(NodeBaseline.of(settings, null, new TreeSet<>(), defaults));
+        var own = supportedGrant(view.grant(self));
+        if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
+            reset();
+            return failClosedPlan(NodeBaseline.of(settings, null, new TreeSet<>(), config));
         }
-        var changes = known.learn(view);
-        var ground = groundOf(settings, own, unpaced(own.payload(), changes));
+        var changes = viewDiff.update(view);
+        var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), changes));
         peers.update(view, settings, own, changes);
         pairs.update(
                 view,
                 own.payload(),
-                settings.payload().cloud().attaches(own.payload()),
-                ground,
+                settings.payload().cloud().usesForeignCni(own.payload()),
+                baseline,
                 changes);
         var before = parts;
-        var bare = take(own, ground);
+        var withoutCloud = assemble(own, baseline);
         if (settings.payload().cloud().equals(CloudNetwork.NONE)) {
-            return bare;
+            return withoutCloud;
         }
         boolean moved =
                 settings.payload().hasStandby()
-                        && joined != null
-                        && !joined.cloud().connector().isEmpty()
-                        && !changes.sighted().isEmpty();
-        if (joined == null || parts != before || !changes.grants().isEmpty() || moved) {
-            var next = new CloudPlanner(bare, view, settings, own.payload(), defaults).plan();
-            joined = next.equals(joined) ? joined : next;
+                        && planWithCloud != null
+                        && !planWithCloud.cloud().connectorAddresses().isEmpty()
+                        && !changes.relocated().isEmpty();
+        if (planWithCloud == null || parts != before || !changes.grants().isEmpty() || moved) {
+            var next = new CloudPlanner(withoutCloud, view, settings, own.payload(), config).plan();
+            planWithCloud = next.equals(planWithCloud) ? planWithCloud : next;
         }
-        return Objects.requireNonNull(joined);
+        return Objects.requireNonNull(planWithCloud);
     }
 
-    private @Nullable Believed<FabricSettings> served(@Nullable Believed<FabricSettings> believed) {
-        if (believed == null || defaults.ipv6()) {
-            return believed;
+    private @Nullable Trusted<FabricSettings> supportedSettings(
+            @Nullable Trusted<FabricSettings> trusted) {
+        if (trusted == null || config.ipv6()) {
+            return trusted;
         }
-        var says = believed.payload();
-        return new Believed<>(
+        var payload = trusted.payload();
+        return new Trusted<>(
                 new FabricSettings(
-                        says.cluster(),
-                        defaults.served(says.clusterCidrs()),
-                        defaults.served(says.serviceCidrs()),
-                        says.fabricCidr(),
-                        says.connectors(),
-                        says.mtu(),
-                        says.lanKey(),
-                        says.cloud(),
-                        says.ports()),
-                believed.record());
+                        payload.cluster(),
+                        config.supported(payload.clusterCidrs()),
+                        config.supported(payload.serviceCidrs()),
+                        payload.fabricCidr(),
+                        payload.connectors(),
+                        payload.mtu(),
+                        payload.lanKey(),
+                        payload.cloud(),
+                        payload.ports()),
+                trusted.record());
     }
 
-    private @Nullable Believed<NodeGrant> granted(@Nullable Believed<NodeGrant> believed) {
-        if (believed == null || defaults.ipv6()) {
-            return believed;
+    private @Nullable Trusted<NodeGrant> supportedGrant(@Nullable Trusted<NodeGrant> trusted) {
+        if (trusted == null || config.ipv6()) {
+            return trusted;
         }
-        var says = believed.payload();
-        return new Believed<>(
+        var payload = trusted.payload();
+        return new Trusted<>(
                 new NodeGrant(
-                        says.name(),
-                        says.roles(),
-                        says.site(),
-                        says.zone(),
-                        says.region(),
-                        says.fabricAddress(),
-                        defaults.served(says.podCidrs()),
-                        says.publicAddresses(),
-                        says.communities(),
-                        says.backbone(),
-                        says.recordKey(),
-                        says.ikeKey(),
-                        says.possession(),
-                        says.access(),
-                        says.publicPort()),
-                believed.record());
+                        payload.name(),
+                        payload.roles(),
+                        payload.site(),
+                        payload.zone(),
+                        payload.region(),
+                        payload.fabricAddress(),
+                        config.supported(payload.podCidrs()),
+                        payload.publicAddresses(),
+                        payload.communities(),
+                        payload.backbone(),
+                        payload.recordKey(),
+                        payload.ikeKey(),
+                        payload.possession(),
+                        payload.access(),
+                        payload.publicPort()),
+                trusted.record());
     }
 
-    private SortedSet<IpAddress> unpaced(NodeGrant own, ViewDiff.Changes changes) {
+    private SortedSet<IpAddress> rateLimitExempt(NodeGrant own, ViewDiff.Changes changes) {
         changes.grants()
                 .forEach((node, change) -> {
                     var grant = change.after();
@@ -162,35 +164,35 @@ public final class IncrementalPlanner {
                     }
                 });
         var all = new TreeSet<IpAddress>();
-        if (own.isHub()) {
+        if (own.isConnectorOrAuthority()) {
             all.add(own.fabricAddress());
             all.addAll(authorities.values());
         }
         return all;
     }
 
-    private NodeBaseline groundOf(
-            Believed<FabricSettings> settings,
-            Believed<NodeGrant> own,
-            SortedSet<IpAddress> unpaced) {
-        var standing = ground;
-        if (standing == null
+    private NodeBaseline updateBaseline(
+            Trusted<FabricSettings> settings,
+            Trusted<NodeGrant> own,
+            SortedSet<IpAddress> rateLimitExempt) {
+        var current = baseline;
+        if (current == null
                 || !settings.equals(this.settings)
                 || !own.equals(this.own)
-                || !unpaced.equals(this.unpaced)) {
-            standing = NodeBaseline.of(settings, own, unpaced, defaults);
+                || !rateLimitExempt.equals(this.rateLimitExempt)) {
+            current = NodeBaseline.of(settings, own, rateLimitExempt, config);
         }
         this.settings = settings;
         this.own = own;
-        this.unpaced = unpaced;
-        ground = standing;
-        return standing;
+        this.rateLimitExempt = rateLimitExempt;
+        baseline = current;
+        return current;
     }
 
-    private Plan take(Believed<NodeGrant> own, NodeBaseline ground) {
+    private Plan assemble(Trusted<NodeGrant> own, NodeBaseline baseline) {
         var next =
                 new Parts(
-                        ground,
+                        baseline,
                         pairs.filter(),
                         peers.resources(Daemon.RELAY),
                         peers.resources(Daemon.DIRECT),
@@ -202,18 +204,16 @@ public final class IncrementalPlanner {
         return plan;
     }
 
-    /**
-     * The immutable parts from which a plan is assembled.
-     */
+    /** The immutable parts from which a plan is assembled. */
     private record Parts(
-            NodeBaseline ground,
+            NodeBaseline baseline,
             SortedMap<String, Planned<FilterResource>> filter,
             SortedMap<String, Planned<IpsecResource>> relay,
             SortedMap<String, Planned<IpsecResource>> direct,
             SortedMap<Subject, PeerPlan> peers) {
         @SuppressWarnings("ReferenceEquality") // A map is replaced whenever it changes.
         boolean isSame(Parts other) {
-            return ground == other.ground
+            return baseline == other.baseline
                     && filter == other.filter
                     && relay == other.relay
                     && direct == other.direct
@@ -224,9 +224,9 @@ public final class IncrementalPlanner {
             return new Plan(
                     self,
                     address,
-                    ground.ip(),
+                    baseline.ip(),
                     filter,
-                    ground.cni(),
+                    baseline.cni(),
                     relay,
                     direct,
                     peers,
@@ -234,29 +234,29 @@ public final class IncrementalPlanner {
         }
     }
 
-    private Plan closed(NodeBaseline ground) {
+    private Plan failClosedPlan(NodeBaseline baseline) {
         return new Plan(
                 self,
                 null,
-                ground.ip(),
-                ground.filter(),
-                ground.cni(),
+                baseline.ip(),
+                baseline.filter(),
+                baseline.cni(),
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new TreeMap<>(),
                 CloudPlan.NONE);
     }
 
-    private void forget() {
-        known.forget();
-        peers.forget();
-        pairs.forget();
+    private void reset() {
+        viewDiff.reset();
+        peers.reset();
+        pairs.reset();
         authorities.clear();
         settings = null;
         own = null;
-        ground = null;
+        baseline = null;
         parts = null;
         plan = null;
-        joined = null;
+        planWithCloud = null;
     }
 }

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A resource that Selvedge manages in the kernel's IP stack, such as a device, address, route, routing rule or sysctl. Tunnels and the packet filter have their own resource types.
+ * A resource that Selvedge manages in the kernel's IP stack, such as a device, address, route,
+ * routing rule or sysctl. Tunnels and the packet filter have their own resource types.
  */
 public sealed interface IpResource extends Resource {
     /** A policy routing rule. The kernel evaluates rules in ascending order of priority. */
@@ -20,12 +21,14 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * The TOS value that marks probes of a specific tunnel. It is an unassigned DSCP code point (RFC 2474).
+     * The TOS value that marks probes of a specific tunnel. It is an unassigned DSCP code point
+     * (RFC 2474).
      */
     int PROBE_TOS = 0x14;
 
     /**
-     * Selvedge's own network device: a bridge without ports that is up. It only has addresses assigned and does not forward traffic.
+     * Selvedge's own network device: a bridge without ports that is up. It only has addresses
+     * assigned and does not forward traffic.
      */
     record Device(String name) implements IpResource {
         @Override
@@ -34,9 +37,7 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /**
-     * A local /32 or /128 address on Selvedge's own device.
-     */
+    /** A local /32 or /128 address on Selvedge's own device. */
     record Address(IpAddress address, String device) implements IpResource {
         @Override
         public String key() {
@@ -45,7 +46,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A routing rule that sends packets for a prefix to the main table. For example, it routes packets for local pods before any tunnel route can match.
+     * A routing rule that sends packets for a prefix to the main table. For example, it routes
+     * packets for local pods before any tunnel route can match.
      */
     record RuleToMain(Cidr to, int priority) implements Rule {
         @Override
@@ -55,7 +57,9 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Makes packets for a prefix skip foreign routing rules, such as those of a VPN, that come before Selvedge's rules. Nothing is installed in the kernel while there are no such rules. Requires a {@link RuleToMain} for the same prefix with {@link HostConfig#LAST_PRIORITY}.
+     * Makes packets for a prefix skip foreign routing rules, such as those of a VPN, that come
+     * before Selvedge's rules. Nothing is installed in the kernel while there are no such rules.
+     * Requires a {@link RuleToMain} for the same prefix with {@link HostConfig#LAST_PRIORITY}.
      */
     record Precedence(Cidr to) implements IpResource {
         @Override
@@ -64,9 +68,7 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /**
-     * A routing rule that looks up all packets of one IP family in the given table.
-     */
+    /** A routing rule that looks up all packets of one IP family in the given table. */
     record RuleToTable(boolean v6, int table, int priority) implements Rule {
         @Override
         public String key() {
@@ -75,10 +77,12 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A routing rule that sends packets for the host's own network to the main table, if they come from the host or its pods. Relayed packets still follow the fabric's routes.
+     * A routing rule that sends packets for the host's own network to the main table, if they come
+     * from the host or its pods. Relayed packets still follow the fabric's routes.
+     *
      * @param from the incoming device, or {@code lo} for packets from the host itself
      */
-    record NearRule(Cidr to, String from, int priority) implements Rule {
+    record UnderlayRule(Cidr to, String from, int priority) implements Rule {
         @Override
         public String key() {
             return "near " + to + " from " + from + " priority " + priority;
@@ -86,7 +90,9 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A routing rule that sends tunnel probes to a dedicated table. Probes are recognized by the node's fabric address as source and by {@link #PROBE_TOS}. An echo reply has the TOS of its request, so replies use the same table.
+     * A routing rule that sends tunnel probes to a dedicated table. Probes are recognized by the
+     * node's fabric address as source and by {@link #PROBE_TOS}. An echo reply has the TOS of its
+     * request, so replies use the same table.
      */
     record ProbeRule(IpAddress from, int table, int priority) implements Rule {
         @Override
@@ -96,9 +102,11 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A routing rule that sends the reply to a tunnel probe back through the device on which the probe arrived. IPv6 needs this rule because the kernel ignores the traffic class of an echo reply during the route lookup.
+     * A routing rule that sends the reply to a tunnel probe back through the device on which the
+     * probe arrived. IPv6 needs this rule because the kernel ignores the traffic class of an echo
+     * reply during the route lookup.
      */
-    record AnswerRule(IpAddress from, String device, int table, int priority) implements Rule {
+    record ProbeReplyRule(IpAddress from, String device, int table, int priority) implements Rule {
         @Override
         public String key() {
             return "answers from %s dev %s lookup %d priority %d"
@@ -107,9 +115,10 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A routing rule that rejects tunnel probes that have no route in the probe table, so that they cannot take another path.
+     * A routing rule that rejects tunnel probes that have no route in the probe table, so that they
+     * cannot take another path.
      */
-    record ProbeStop(IpAddress from, int priority) implements Rule {
+    record ProbeRejectRule(IpAddress from, int priority) implements Rule {
         @Override
         public String key() {
             return "probes from %s unreachable priority %d".formatted(from, priority);
@@ -118,6 +127,7 @@ public sealed interface IpResource extends Resource {
 
     /**
      * A route that sends packets for a peer's prefix through a healthy tunnel.
+     *
      * @param mtu the path MTU in bytes, or 0 to use the device's MTU
      */
     record PathRoute(Cidr to, String device, IpAddress source, int mtu) implements IpResource {
@@ -125,27 +135,23 @@ public sealed interface IpResource extends Resource {
             this(to, device, source, 0);
         }
 
-        /**
-         * Returns a copy of this route with a different MTU.
-         */
-        public PathRoute limited(int other) {
-            return new PathRoute(to, device, source, other);
+        /** Returns a copy of this route with a different MTU. */
+        public PathRoute withMtu(int newMtu) {
+            return new PathRoute(to, device, source, newMtu);
         }
 
-        public PathRoute by(String other) {
-            return new PathRoute(to, other, source, mtu);
+        public PathRoute withDevice(String newDevice) {
+            return new PathRoute(to, newDevice, source, mtu);
         }
 
         @Override
         public String key() {
-            var way = "path " + to + " dev " + device + " src " + source;
-            return mtu == 0 ? way : way + " mtu " + mtu;
+            var text = "path " + to + " dev " + device + " src " + source;
+            return mtu == 0 ? text : text + " mtu " + mtu;
         }
     }
 
-    /**
-     * A route that sends only probes, of any size, to a peer through an established tunnel.
-     */
+    /** A route that sends only probes, of any size, to a peer through an established tunnel. */
     record ProbeRoute(IpAddress to, String device, IpAddress source) implements IpResource {
         @Override
         public String key() {
@@ -154,35 +160,35 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A route to an edge's pods on a node that runs another CNI plugin, for packets that none of the node's own tunnels match. It takes precedence over that plugin's routes, which could send the packets to the edge unencrypted.
+     * A route to an edge's pods on a node that runs another CNI plugin, for packets that none of
+     * the node's own tunnels match. It takes precedence over that plugin's routes, which could send
+     * the packets to the edge unencrypted.
+     *
      * @param hop the next hop, or null to make the prefix unreachable
      */
     record EdgeRoute(Cidr to, @Nullable Hop hop) implements IpResource {
         @Override
         public String key() {
-            return "edge " + to + " " + (hop == null ? "unreachable" : hop.words());
+            return "edge " + to + " " + (hop == null ? "unreachable" : hop.ipRouteArgs());
         }
     }
 
     /**
-     * The next hop of a route: the router, the device, and the source address for packets from the host itself.
+     * The next hop of a route: the router, the device, and the source address for packets from the
+     * host itself.
      */
     record Hop(IpAddress via, String device, IpAddress source) {
-        /**
-         * Returns the next hop in the syntax of ip-route(8).
-         */
-        public String words() {
+        /** Returns the next hop in the syntax of ip-route(8). */
+        public String ipRouteArgs() {
             return "via " + via + " dev " + device + " src " + source;
         }
     }
 
-    /**
-     * A route through a specific uplink.
-     */
-    record UplinkRoute(Cidr to, int table, Uplink by) implements IpResource {
+    /** A route through a specific uplink. */
+    record UplinkRoute(Cidr to, int table, Uplink uplink) implements IpResource {
         @Override
         public String key() {
-            return "uplink " + to + " table " + table + " " + by.words();
+            return "uplink " + to + " table " + table + " " + uplink.ipRouteArgs();
         }
     }
 
@@ -196,10 +202,8 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /**
-     * A routing rule that uses all routes of the main table except its default routes.
-     */
-    record SpecificRule(boolean v6, int priority) implements Rule {
+    /** A routing rule that uses all routes of the main table except its default routes. */
+    record NonDefaultRoutesRule(boolean v6, int priority) implements Rule {
         @Override
         public String key() {
             return "specific " + (v6 ? "v6" : "v4") + " priority " + priority;
@@ -207,7 +211,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A fail-closed route that makes a prefix unreachable unless a tunnel route matches. It is installed in the main table with the highest metric.
+     * A fail-closed route that makes a prefix unreachable unless a tunnel route matches. It is
+     * installed in the main table with the highest metric.
      */
     record Unreachable(Cidr to) implements IpResource {
         @Override
@@ -217,7 +222,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A route that sends a service CIDR to Selvedge's own device, so that packets from the host itself reach the service NAT rules.
+     * A route that sends a service CIDR to Selvedge's own device, so that packets from the host
+     * itself reach the service NAT rules.
      */
     record DeviceRoute(Cidr to, String device) implements IpResource {
         @Override
@@ -227,7 +233,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * The CNI bridge. It is up, and its only addresses are the gateway addresses of the local pod CIDRs.
+     * The CNI bridge. It is up, and its only addresses are the gateway addresses of the local pod
+     * CIDRs.
      */
     record PodBridge(String name, SortedSet<Cidr> podCidrs) implements IpResource {
         public PodBridge {
@@ -241,7 +248,9 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A network namespace on the CNI bridge in which the kernel answers probes, so that probes take the same path as pod traffic. It runs no container and has the {@link Cidr#probe} address of each local pod CIDR.
+     * A network namespace on the CNI bridge in which the kernel answers probes, so that probes take
+     * the same path as pod traffic. It runs no container and has the {@link Cidr#probeAddress}
+     * address of each local pod CIDR.
      */
     record ProbePod(String bridge, SortedSet<Cidr> podCidrs) implements IpResource {
         public ProbePod {
@@ -259,7 +268,9 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Enables packet forwarding on a device, even if replies arrive on a different device. A device that Selvedge manages must also be up and have its MTU, routes and ports. A device that does not exist yet needs no change, because the kernel will give it the default settings.
+     * Enables packet forwarding on a device, even if replies arrive on a different device. A device
+     * that Selvedge manages must also be up and have its MTU, routes and ports. A device that does
+     * not exist yet needs no change, because the kernel will give it the default settings.
      */
     record Forwarder(String device) implements IpResource {
         @Override
@@ -268,9 +279,7 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /**
-     * A kernel setting under {@code net.}, named in the dotted notation of sysctl(8).
-     */
+    /** A kernel setting under {@code net.}, named in the dotted notation of sysctl(8). */
     record Sysctl(String name, String value) implements IpResource {
         @Override
         public String key() {

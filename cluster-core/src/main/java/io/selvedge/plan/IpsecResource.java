@@ -15,13 +15,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key or connection that Selvedge loads into an IKE daemon. Security associations are runtime state and are not planned resources.
+ * A key or connection that Selvedge loads into an IKE daemon. Security associations are runtime
+ * state and are not planned resources.
  */
 public sealed interface IpsecResource extends Resource {
 
-    /**
-     * The node's private IKE key, identified by its public key.
-     */
+    /** The node's private IKE key, identified by its public key. */
     record OwnKey(IkeKey publicKey) implements IpsecResource {
         @Override
         public String key() {
@@ -30,14 +29,23 @@ public sealed interface IpsecResource extends Resource {
     }
 
     /**
-     * The IKE configuration for one peer, with one or two CHILD_SAs. The name contains a hash of all settings, so any change produces a new connection. The new connection is loaded in addition to the old one, which is removed once the new one is established.
+     * The IKE configuration for one peer, with one or two CHILD_SAs. The name contains a hash of
+     * all settings, so any change produces a new connection. The new connection is loaded in
+     * addition to the old one, which is removed once the new one is established.
+     *
      * @param localId the IKE identity (FQDN) of this node, which is its name
-     * @param remoteAddresses the addresses to connect to, in order; empty if the peer initiates, from any address
-     * @param localAddress the local address to initiate from or listen on; null to follow the host's routes
-     * @param initiator whether this end initiates the tunnel and re-establishes it when it goes down
-     * @param localSelectors the local traffic selectors; userspace ESP requires each to contain an address of this node
-     * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first CHILD_SA covers relayed traffic or nothing is relayed
-     * @param name the connection name in the IKE daemon: the peer's name, a hash of both keys, and a hash of all settings
+     * @param remoteAddresses the addresses to connect to, in order; empty if the peer initiates,
+     *     from any address
+     * @param localAddress the local address to initiate from or listen on; null to follow the
+     *     host's routes
+     * @param initiator whether this end initiates the tunnel and re-establishes it when it goes
+     *     down
+     * @param localSelectors the local traffic selectors; userspace ESP requires each to contain an
+     *     address of this node
+     * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first
+     *     CHILD_SA covers relayed traffic or nothing is relayed
+     * @param name the connection name in the IKE daemon: the peer's name, a hash of both keys, and
+     *     a hash of all settings
      */
     record Connection(
             String localId,
@@ -59,9 +67,7 @@ public sealed interface IpsecResource extends Resource {
             remoteSelectors = Collections.unmodifiableSortedSet(new TreeSet<>(remoteSelectors));
         }
 
-        /**
-         * Creates a connection with one CHILD_SA and derives its name from the settings.
-         */
+        /** Creates a connection with one CHILD_SA and derives its name from the settings. */
         public Connection(
                 String localId,
                 IkeKey localKey,
@@ -100,16 +106,18 @@ public sealed interface IpsecResource extends Resource {
         }
 
         /**
-         * The standard IKE port. NAT traversal moves from this port to {@link #NAT_PORT} (RFC 7296, section 2.23).
+         * The standard IKE port. NAT traversal moves from this port to {@link #NAT_PORT} (RFC 7296,
+         * section 2.23).
          */
         public static final int IKE_PORT = 500;
 
         public static final int NAT_PORT = 4500;
 
         /**
-         * Returns a copy with a transit CHILD_SA, or this connection if the argument is null. This connection must not have a transit CHILD_SA yet.
+         * Returns a copy with a transit CHILD_SA, or this connection if the argument is null. This
+         * connection must not have a transit CHILD_SA yet.
          */
-        public Connection with(@Nullable Selectors second) {
+        public Connection withTransit(@Nullable Selectors second) {
             if (second == null) {
                 return this;
             }
@@ -129,9 +137,10 @@ public sealed interface IpsecResource extends Resource {
         }
 
         /**
-         * Returns this connection with the given local and remote addresses, renamed if they differ from the current ones.
+         * Returns this connection with the given local and remote addresses, renamed if they differ
+         * from the current ones.
          */
-        public Connection between(@Nullable IpAddress from, List<IpAddress> to) {
+        public Connection withAddresses(@Nullable IpAddress from, List<IpAddress> to) {
             return Objects.equals(from, localAddress) && to.equals(remoteAddresses)
                     ? this
                     : new Connection(
@@ -154,10 +163,8 @@ public sealed interface IpsecResource extends Resource {
             return name.substring(0, name.length() - rest.length()) + rest;
         }
 
-        /**
-         * Returns a copy that connects to the given addresses and port.
-         */
-        Connection at(List<IpAddress> addresses, int port) {
+        /** Returns a copy that connects to the given addresses and port. */
+        Connection withRemote(List<IpAddress> addresses, int port) {
             return new Connection(
                             localId,
                             localKey,
@@ -168,12 +175,10 @@ public sealed interface IpsecResource extends Resource {
                             initiator,
                             localSelectors,
                             remoteSelectors)
-                    .with(transit);
+                    .withTransit(transit);
         }
 
-        /**
-         * Returns the UDP ports that must be reachable at {@link #remoteAddresses}.
-         */
+        /** Returns the UDP ports that must be reachable at {@link #remoteAddresses}. */
         public List<Integer> remotePorts() {
             return remotePort == IKE_PORT ? List.of(IKE_PORT, NAT_PORT) : List.of(remotePort);
         }
@@ -190,31 +195,33 @@ public sealed interface IpsecResource extends Resource {
             return "net-" + digest(localSelectors, remoteSelectors);
         }
 
-        /**
-         * Returns the name of the transit CHILD_SA.
-         */
+        /** Returns the name of the transit CHILD_SA. */
         public String transitChild() {
             return "transit-" + digest(name);
         }
 
         /**
-         * Returns whether the given traffic selectors are exactly those planned for the first CHILD_SA.
+         * Returns whether the given traffic selectors are exactly those planned for the first
+         * CHILD_SA.
          */
-        public boolean isFor(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        public boolean hasSelectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return local.equals(localSelectors) && remote.equals(remoteSelectors);
         }
 
         /**
-         * Returns whether the given traffic selectors are those planned for the first CHILD_SA, either completely or narrowed to one IP family because the peer's host supports only that family.
+         * Returns whether the given traffic selectors are those planned for the first CHILD_SA,
+         * either completely or narrowed to one IP family because the peer's host supports only that
+         * family.
          */
         public boolean accepts(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-            return isFor(local, remote)
+            return hasSelectors(local, remote)
                     || new Selectors(localSelectors, remoteSelectors).accepts(local, remote);
         }
     }
 
     /**
-     * The traffic selectors of a CHILD_SA. They match packets between any local prefix and any remote prefix, in both directions (RFC 7296, section 2.9).
+     * The traffic selectors of a CHILD_SA. They match packets between any local prefix and any
+     * remote prefix, in both directions (RFC 7296, section 2.9).
      */
     record Selectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
         public Selectors {
@@ -223,14 +230,16 @@ public sealed interface IpsecResource extends Resource {
         }
 
         /**
-         * Returns selectors restricted to the IP families that both ends have, because no other traffic could pass.
+         * Returns selectors restricted to the IP families that both ends have, because no other
+         * traffic could pass.
          */
-        static Selectors meeting(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        static Selectors ofCommonFamilies(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return new Selectors(ofFamilies(local, remote), ofFamilies(remote, local));
         }
 
         /**
-         * Returns whether the given prefixes equal these selectors, either completely or narrowed to one IP family.
+         * Returns whether the given prefixes equal these selectors, either completely or narrowed
+         * to one IP family.
          */
         public boolean accepts(SortedSet<Cidr> here, SortedSet<Cidr> there) {
             return !here.isEmpty()
@@ -246,7 +255,8 @@ public sealed interface IpsecResource extends Resource {
     }
 
     /**
-     * Returns the first 8 bytes, in hex, of the SHA-256 hash of the parts' text forms, each followed by a newline.
+     * Returns the first 8 bytes, in hex, of the SHA-256 hash of the parts' text forms, each
+     * followed by a newline.
      */
     private static String digest(Object... parts) {
         var text = new StringBuilder();

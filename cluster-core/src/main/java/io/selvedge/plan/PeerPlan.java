@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The planned tunnel and routes from a node to one peer.
+ *
  * @param address the peer's fabric address, to which probes are sent
- * @param pods the probe addresses in the peer's pod network, one per IP family; empty if no pods are reachable through this tunnel
+ * @param pods the probe addresses in the peer's pod network, one per IP family; empty if no pods
+ *     are reachable through this tunnel
  * @param via the kind of path that {@code connection} provides once it is established
- * @param routes the routes to install while the tunnel is established and healthy; empty if the peer is reachable only through a relay
+ * @param routes the routes to install while the tunnel is established and healthy; empty if the
+ *     peer is reachable only through a relay
  * @param connection the IKE connection; null if the peer is reachable only through a relay
  */
 public record PeerPlan(
@@ -26,34 +29,38 @@ public record PeerPlan(
         @Nullable Connection connection,
         List<IpResource.PathRoute> routes,
         Reason reason,
-        AlternatePaths detours) {
+        AlternatePaths alternates) {
     public PeerPlan {
         pods = List.copyOf(pods);
         routes = List.copyOf(routes);
     }
 
     /**
-     * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if no tunnel is planned.
+     * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if
+     * no tunnel is planned.
      */
     public @Nullable Connection overUdp() {
-        return detours.overUdp() == null ? connection : detours.overUdp();
+        return alternates.overUdp() == null ? connection : alternates.overUdp();
     }
 
     /**
-     * Returns the UDP connection addressed to the connector's main IKE daemon instead of its worker. The main daemon is reachable whenever any worker is. Returns null if no tunnel is planned.
+     * Returns the UDP connection addressed to the connector's main IKE daemon instead of its
+     * worker. The main daemon is reachable whenever any worker is. Returns null if no tunnel is
+     * planned.
      */
-    public @Nullable Connection toMain() {
+    public @Nullable Connection toMainDaemon() {
         var udp = overUdp();
-        return (udp == null || detours.assigned() == null)
+        return (udp == null || alternates.assigned() == null)
                 ? udp
-                : udp.at(udp.remoteAddresses(), detours.assigned().mainPort());
+                : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
     }
 
-    PeerPlan with(Connection other, AlternatePaths others) {
-        return new PeerPlan(peer, name, kind, address, pods, via, other, routes, reason, others);
+    PeerPlan with(Connection newConnection, AlternatePaths newAlternates) {
+        return new PeerPlan(
+                peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
     }
 
-    PeerPlan by(Connection other, String why, AlternatePaths others) {
+    PeerPlan withConnection(Connection newConnection, String why, AlternatePaths newAlternates) {
         return new PeerPlan(
                 peer,
                 name,
@@ -61,33 +68,34 @@ public record PeerPlan(
                 address,
                 pods,
                 via,
-                other,
+                newConnection,
                 routes,
                 new Reason(reason.rule() + "; " + why, reason.records()),
-                others);
+                newAlternates);
     }
 
     /**
-     * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a worker is assigned to the tunnel.
+     * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a
+     * worker is assigned to the tunnel.
      */
-    public boolean isPastWorker() {
+    public boolean bypassesWorker() {
         var udp = overUdp();
-        return detours.assigned() != null
+        return alternates.assigned() != null
                 && udp != null
                 && udp.initiator()
-                && udp.remotePort() != detours.assigned().worker().port();
+                && udp.remotePort() != alternates.assigned().worker().port();
     }
 
-    /**
-     * The reason why two nodes are peers.
-     */
+    /** The reason why two nodes are peers. */
     public enum Kind {
         /**
-         * One of the nodes is a connector. This tunnel is always planned, and it also serves as the relay.
+         * One of the nodes is a connector. This tunnel is always planned, and it also serves as the
+         * relay.
          */
         CONNECTOR,
         /**
-         * The nodes are members of the same Community. Traffic uses the relay until the direct tunnel is established.
+         * The nodes are members of the same Community. Traffic uses the relay until the direct
+         * tunnel is established.
          */
         COMMUNITY,
         /**
@@ -95,31 +103,24 @@ public record PeerPlan(
          */
         BACKBONE;
 
-        /**
-         * Returns the IKE daemon that manages tunnels of this kind.
-         */
+        /** Returns the IKE daemon that manages tunnels of this kind. */
         public Daemon daemon() {
             return this == CONNECTOR ? Daemon.RELAY : Daemon.DIRECT;
         }
     }
 
-    /**
-     * The two IKE daemons of a node.
-     */
+    /** The two IKE daemons of a node. */
     public enum Daemon {
-        /**
-         * Manages the tunnels between nodes and connectors.
-         */
+        /** Manages the tunnels between nodes and connectors. */
         RELAY,
         /**
-         * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after it has answered probes.
+         * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after
+         * it has answered probes.
          */
         DIRECT
     }
 
-    /**
-     * Returns the IKE daemon that manages the tunnel to this peer.
-     */
+    /** Returns the IKE daemon that manages the tunnel to this peer. */
     public Daemon daemon() {
         return kind.daemon();
     }

@@ -4,19 +4,21 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Payload.Community;
 import io.selvedge.plan.PeerPlan.Kind;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The relationship that makes two nodes peers.
- * @param community the alphabetically first Community that both nodes are members of; null for other kinds of peering
+ *
+ * @param community the alphabetically first Community that both nodes are members of; null for
+ *     other kinds of peering
  */
-record Peering(Kind kind, @Nullable Believed<Community> community) {
+record Peering(Kind kind, @Nullable Trusted<Community> community) {
     static final Peering CONNECTOR = new Peering(Kind.CONNECTOR, null);
     static final Peering BACKBONE = new Peering(Kind.BACKBONE, null);
 
-    static Peering of(Believed<Community> community) {
+    static Peering of(Trusted<Community> community) {
         return new Peering(Kind.COMMUNITY, community);
     }
 
@@ -27,9 +29,7 @@ record Peering(Kind kind, @Nullable Believed<Community> community) {
         return kind == Kind.CONNECTOR ? "every node peers with the connectors" : "control backbone";
     }
 
-    /**
-     * Returns the records that establish this peering, apart from the grants of the two nodes.
-     */
+    /** Returns the records that establish this peering, apart from the grants of the two nodes. */
     List<String> records() {
         return community == null ? List.of() : List.of(community.record());
     }

@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The desired state of one node: all resources that its host should have, each with a reason and indexed by resource key, and the peers that the node should reach. Equal views give equal plans.
+ * The desired state of one node: all resources that its host should have, each with a reason and
+ * indexed by resource key, and the peers that the node should reach. Equal views give equal plans.
+ *
  * @param ownAddress the node's fabric address; null while the node has no grant
  * @param relay the resources of the IKE daemon for tunnels to connectors
  * @param direct the resources of the IKE daemon for direct tunnels
@@ -37,10 +39,8 @@ public record Plan(
         peers = Collections.unmodifiableSortedMap(peers);
     }
 
-    /**
-     * Returns whether both plans require the same resources on the host, ignoring the reasons.
-     */
-    public boolean asksTheSameAs(Plan other) {
+    /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
+    public boolean hasSameResources(Plan other) {
         return ip.keySet().equals(other.ip.keySet())
                 && filter.keySet().equals(other.filter.keySet())
                 && cni.keySet().equals(other.cni.keySet())
@@ -50,7 +50,8 @@ public record Plan(
     }
 
     /**
-     * Returns a copy with different IP resources, filter resources and cloud plan, and the same tunnels.
+     * Returns a copy with different IP resources, filter resources and cloud plan, and the same
+     * tunnels.
      */
     Plan with(
             SortedMap<String, Planned<IpResource>> otherIp,
@@ -61,7 +62,8 @@ public record Plan(
     }
 
     /**
-     * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns this plan if the collection is empty.
+     * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns
+     * this plan if the collection is empty.
      */
     Plan withConnectors(Collection<PeerPlan> moved) {
         if (moved.isEmpty()) {
@@ -70,16 +72,17 @@ public record Plan(
         var otherPeers = new TreeMap<>(peers);
         var otherRelay = new TreeMap<>(relay);
         for (var peer : moved) {
-            var former = Objects.requireNonNull(otherPeers.put(peer.peer(), peer));
+            var previous = Objects.requireNonNull(otherPeers.put(peer.peer(), peer));
             var connection = Objects.requireNonNull(peer.connection());
-            otherRelay.remove(Objects.requireNonNull(former.connection()).key());
+            otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
             otherRelay.put(connection.key(), new Planned<>(connection, peer.reason()));
         }
         return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud);
     }
 
     /**
-     * Indexes resources by key. If two rules plan the same resource, the reason of the first rule is used.
+     * Indexes resources by key. If two rules plan the same resource, the reason of the first rule
+     * is used.
      */
     static <R extends Resource> SortedMap<String, Planned<R>> byKey(
             Collection<Planned<R>> resources) {

@@ -2,7 +2,5 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-/**
- * A resource that the host should have, with the reason why it is planned.
- */
+/** A resource that the host should have, with the reason why it is planned. */
 public record Planned<R extends Resource>(R resource, Reason reason) {}

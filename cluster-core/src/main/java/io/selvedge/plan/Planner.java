@@ -6,15 +6,19 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
 
 /**
- * Computes a node's plan (its desired state) from its view. The function is deterministic and defined for every view. Two nodes with equal views get matching plans: the same allowed pairs, opposite traffic selectors, and exactly one initiator per tunnel.
+ * Computes a node's plan (its desired state) from its view. The function is deterministic and
+ * defined for every view. Two nodes with equal views get matching plans: the same allowed pairs,
+ * opposite traffic selectors, and exactly one initiator per tunnel.
  */
 public final class Planner {
     private Planner() {}
 
     /**
-     * Returns the plan for the node {@code self}. The plan is empty if the view has no fabric settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and allows no fabric traffic.
+     * Returns the plan for the node {@code self}. The plan is empty if the view has no fabric
+     * settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and
+     * allows no fabric traffic.
      */
-    public static Plan plan(Subject self, View view, HostConfig defaults) {
-        return new IncrementalPlanner(self, defaults).next(view);
+    public static Plan plan(Subject self, View view, HostConfig config) {
+        return new IncrementalPlanner(self, config).next(view);
     }
 }

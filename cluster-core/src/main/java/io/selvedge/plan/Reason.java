@@ -6,8 +6,10 @@ import java.util.List;
 
 /**
  * The reason why a resource or peer is planned.
+ *
  * @param rule a description of the planning rule for the operator
- * @param records the signed records on which the decision is based, each as {@code type subject@version}
+ * @param records the signed records on which the decision is based, each as {@code type
+ *     subject@version}
  */
 public record Reason(String rule, List<String> records) {
     public Reason {

@@ -9,24 +9,26 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a planned tunnel: a node and the trusted records about it. The same two ends always give the same tunnel.
+ * One end of a planned tunnel: a node and the trusted records about it. The same two ends always
+ * give the same tunnel.
  */
 record TunnelEnd(
         Subject node,
-        Believed<NodeGrant> grant,
-        @Nullable Believed<Endpoint> endpoint,
-        @Nullable Believed<Observation> observation,
-        @Nullable Believed<NatMapping> mapping,
+        Trusted<NodeGrant> grant,
+        @Nullable Trusted<Endpoint> endpoint,
+        @Nullable Trusted<Observation> observation,
+        @Nullable Trusted<NatMapping> mapping,
         List<Subject> connectors) {
     /**
-     * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are needed to find a direct path.
+     * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are
+     * needed to find a direct path.
      */
     static TunnelEnd of(View view, Subject node) {
         return new TunnelEnd(
@@ -39,38 +41,36 @@ record TunnelEnd(
     }
 
     /**
-     * Returns the tunnel end without address records. Tunnels to connectors do not need them, because the fabric settings contain the connector addresses.
+     * Returns the tunnel end without address records. Tunnels to connectors do not need them,
+     * because the fabric settings contain the connector addresses.
      */
-    static TunnelEnd granted(View view, Subject node) {
+    static TunnelEnd withoutEndpoints(View view, Subject node) {
         return new TunnelEnd(node, grantOf(view, node), null, null, null, view.connectorsOf(node));
     }
 
-    NodeGrant says() {
+    NodeGrant payload() {
         return grant.payload();
     }
 
-    /**
-     * Returns the node's pod CIDRs and its fabric address.
-     */
+    /** Returns the node's pod CIDRs and its fabric address. */
     SortedSet<Cidr> prefixes() {
-        var prefixes = new TreeSet<>(says().podCidrs());
+        var prefixes = new TreeSet<>(payload().podCidrs());
         prefixes.addAll(address());
         return prefixes;
     }
 
-    /**
-     * Returns a set that contains only the node's fabric address, as a host prefix.
-     */
+    /** Returns a set that contains only the node's fabric address, as a host prefix. */
     SortedSet<Cidr> address() {
         var address = new TreeSet<Cidr>();
-        address.add(says().fabricAddress().asCidr());
+        address.add(payload().fabricAddress().asCidr());
         return address;
     }
 
-    private static Believed<NodeGrant> grantOf(View view, Subject node) {
+    private static Trusted<NodeGrant> grantOf(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null) {
-            throw new IllegalStateException("cannot plan a tunnel for " + node + ": the node has no grant");
+            throw new IllegalStateException(
+                    "cannot plan a tunnel for " + node + ": the node has no grant");
         }
         return grant;
     }

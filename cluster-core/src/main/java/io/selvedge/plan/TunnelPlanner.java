@@ -10,7 +10,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.plan.PeerPlan.Via;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,45 +21,52 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the tunnel between two nodes from the perspective of one of them. The result depends only on the arguments, and swapping the two ends gives the matching plan for the other node.
+ * Plans the tunnel between two nodes from the perspective of one of them. The result depends only
+ * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
-record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
-    PeerPlan plan(Peering bond, TunnelEnd here, TunnelEnd there) {
-        return switch (bond.kind()) {
-            case CONNECTOR -> viaConnector(bond, here, there);
-            case COMMUNITY -> direct(bond, here, here.prefixes(), there, there.prefixes());
-            case BACKBONE -> direct(bond, here, here.address(), there, there.address());
+record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
+    PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
+        return switch (peering.kind()) {
+            case CONNECTOR -> viaConnector(peering, here, there);
+            case COMMUNITY -> direct(peering, here, here.prefixes(), there, there.prefixes());
+            case BACKBONE -> direct(peering, here, here.address(), there, there.address());
         };
     }
 
     /**
-     * Plans one end of the tunnel between a connector and another node, which is the initiator. With several connectors, the first CHILD_SA covers only the two nodes, so that each connector can be probed separately, and relayed traffic uses a second CHILD_SA.
+     * Plans one end of the tunnel between a connector and another node, which is the initiator.
+     * With several connectors, the first CHILD_SA covers only the two nodes, so that each connector
+     * can be probed separately, and relayed traffic uses a second CHILD_SA.
      */
-    private PeerPlan viaConnector(Peering bond, TunnelEnd here, TunnelEnd there) {
+    private PeerPlan viaConnector(Peering peering, TunnelEnd here, TunnelEnd there) {
         var fabric = settings.payload();
         boolean mesh = isConnector(here) && isConnector(there);
         boolean initiator = mesh ? here.node().compareTo(there.node()) < 0 : isConnector(there);
-        boolean controlAlone = !mesh && fabric.cloud().attaches((initiator ? here : there).says());
-        boolean byOtherCni =
-                fabric.cloud().attaches(here.says()) && fabric.cloud().attaches(there.says());
-        var local = byOtherCni ? here.address() : here.prefixes();
-        var remote = byOtherCni ? there.address() : there.prefixes();
-        var all = new TreeSet<Cidr>(controlAlone ? List.of() : fabric.clusterCidrs());
+        boolean controlOnly =
+                !mesh && fabric.cloud().usesForeignCni((initiator ? here : there).payload());
+        boolean bothUseOtherCni =
+                fabric.cloud().usesForeignCni(here.payload())
+                        && fabric.cloud().usesForeignCni(there.payload());
+        var local = bothUseOtherCni ? here.address() : here.prefixes();
+        var remote = bothUseOtherCni ? there.address() : there.prefixes();
+        var all = new TreeSet<Cidr>(controlOnly ? List.of() : fabric.clusterCidrs());
         all.add(fabric.fabricCidr());
         var wide =
-                Selectors.meeting(
+                Selectors.ofCommonFamilies(
                         isConnector(here) ? all : local, isConnector(there) ? all : remote);
-        int named =
-                there.says().publicPort() == 0 ? fabric.ports().udp() : there.says().publicPort();
-        int port = named == 0 || !initiator ? Connection.IKE_PORT : named;
+        int configuredPort =
+                there.payload().publicPort() == 0
+                        ? fabric.ports().udp()
+                        : there.payload().publicPort();
+        int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
         var assigned =
                 fabric.ports().workers() && !mesh
-                        ? new AlternatePaths.Assigned(
-                                IkeWorker.of((initiator ? here : there).says().fabricAddress()),
+                        ? new AlternatePaths.WorkerAssignment(
+                                IkeWorker.of((initiator ? here : there).payload().fabricAddress()),
                                 port)
                         : null;
-        var at =
-                new Place(
+        var target =
+                new Target(
                         initiator
                                 ? fabric.connectors().getOrDefault(there.node(), List.of())
                                 : List.of(),
@@ -67,9 +74,10 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
                         initiator);
         var connection =
                 fabric.hasStandby()
-                        ? connection(here, there, at, Selectors.meeting(local, remote)).with(wide)
-                        : connection(here, there, at, wide);
-        boolean elsewhere =
+                        ? connection(here, there, target, Selectors.ofCommonFamilies(local, remote))
+                                .withTransit(wide)
+                        : connection(here, there, target, wide);
+        boolean usesOtherConnector =
                 fabric.hasStandby()
                         && !isConnector(there)
                         && there.connectors().stream()
@@ -77,57 +85,63 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
                         && !there.connectors().contains(here.node());
         var records = List.of(settings.record(), here.grant().record(), there.grant().record());
         return peer(
-                bond.kind(),
+                peering.kind(),
                 here,
                 there,
                 Via.DIRECT,
                 connection,
-                routes(here, isConnector(here) ? remote : all, defaults.relayDevice()),
-                new Reason(bond.rule(), records),
+                routes(here, isConnector(here) ? remote : all, config.relayDevice()),
+                new Reason(peering.rule(), records),
                 new AlternatePaths(
-                        elsewhere, null, fabric.ports().tcp(), assigned, false, List.of()));
+                        usesOtherConnector,
+                        null,
+                        fabric.ports().tcp(),
+                        assigned,
+                        false,
+                        List.of()));
     }
 
     private boolean isConnector(TunnelEnd end) {
-        return end.says().isConnector() && settings.payload().connectors().containsKey(end.node());
+        return end.payload().isConnector()
+                && settings.payload().connectors().containsKey(end.node());
     }
 
     private PeerPlan direct(
-            Peering bond,
+            Peering peering,
             TunnelEnd here,
             SortedSet<Cidr> local,
             TunnelEnd there,
             SortedSet<Cidr> remote) {
-        var records = new LinkedHashSet<>(bond.records());
-        boolean community = bond.kind() == Kind.COMMUNITY;
+        var records = new LinkedHashSet<>(peering.records());
+        boolean community = peering.kind() == Kind.COMMUNITY;
         if (!community) {
             records.addAll(List.of(here.grant().record(), there.grant().record()));
         }
-        var routes = routes(here, remote, defaults.directDevice());
-        var byEdge = community ? routes : List.<PathRoute>of();
+        var routes = routes(here, remote, config.directDevice());
+        var edgeRelayRoutes = community ? routes : List.<PathRoute>of();
         var plain = DirectPath.between(here, there);
-        var path = plain == null && community ? DirectPath.punched(here, there) : plain;
+        var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
         if (path == null) {
             var reason =
                     new Reason(
-                            bond.rule() + "; relayed because no direct path is known",
+                            peering.rule() + "; relayed because no direct path is known",
                             List.copyOf(records));
             return peer(
-                    bond.kind(),
+                    peering.kind(),
                     here,
                     there,
                     Via.RELAY,
                     null,
                     List.of(),
                     reason,
-                    new AlternatePaths(false, null, 0, null, false, byEdge));
+                    new AlternatePaths(false, null, 0, null, false, edgeRelayRoutes));
         }
         boolean initiator = path.initiator().equals(here.node());
-        var at =
+        var target =
                 initiator
-                        ? new Place(path.addresses(), path.port(), true)
-                        : new Place(List.of(), Connection.IKE_PORT, false);
-        var transit = community && plain != null ? relayed(here, there) : null;
+                        ? new Target(path.addresses(), path.port(), true)
+                        : new Target(List.of(), Connection.IKE_PORT, false);
+        var transit = community && plain != null ? transitSelectors(here, there) : null;
         var punch =
                 plain != null
                         ? null
@@ -136,54 +150,61 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
                                 Objects.requireNonNull(there.mapping()).payload());
         records.addAll(path.reason().records());
         return peer(
-                bond.kind(),
+                peering.kind(),
                 here,
                 there,
                 path.via(),
-                connection(here, there, at, Selectors.meeting(local, remote)).with(transit),
+                connection(here, there, target, Selectors.ofCommonFamilies(local, remote))
+                        .withTransit(transit),
                 routes,
-                new Reason(bond.rule() + "; " + path.reason().rule(), List.copyOf(records)),
+                new Reason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
                 new AlternatePaths(
-                        false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
+                        false,
+                        punch,
+                        0,
+                        null,
+                        transit != null && there.payload().isRelay(),
+                        edgeRelayRoutes));
     }
 
     /**
-     * Returns the traffic selectors for the traffic that one of two edges relays for the other, or null unless exactly one of them is a relay.
+     * Returns the traffic selectors for the traffic that one of two edges relays for the other, or
+     * null unless exactly one of them is a relay.
      */
-    private @Nullable Selectors relayed(TunnelEnd here, TunnelEnd there) {
-        if (here.says().isRelay() == there.says().isRelay()) {
+    private @Nullable Selectors transitSelectors(TunnelEnd here, TunnelEnd there) {
+        if (here.payload().isRelay() == there.payload().isRelay()) {
             return null;
         }
-        return here.says().isRelay()
-                ? Selectors.meeting(around(here), there.prefixes())
-                : Selectors.meeting(here.prefixes(), around(there));
+        return here.payload().isRelay()
+                ? Selectors.ofCommonFamilies(relayablePrefixes(here), there.prefixes())
+                : Selectors.ofCommonFamilies(here.prefixes(), relayablePrefixes(there));
     }
 
     /**
-     * Returns the fabric prefixes in which a relay edge has an address. The edge cannot install a CHILD_SA for any other prefix.
+     * Returns the fabric prefixes in which a relay edge has an address. The edge cannot install a
+     * CHILD_SA for any other prefix.
      */
-    private SortedSet<Cidr> around(TunnelEnd relay) {
-        var around = new TreeSet<>(settings.payload().clusterCidrs());
-        around.removeIf(cluster -> relay.says().podCidrs().stream().noneMatch(cluster::contains));
-        around.add(settings.payload().fabricCidr());
-        return around;
+    private SortedSet<Cidr> relayablePrefixes(TunnelEnd relay) {
+        var relayablePrefixes = new TreeSet<>(settings.payload().clusterCidrs());
+        relayablePrefixes.removeIf(
+                cluster -> relay.payload().podCidrs().stream().noneMatch(cluster::contains));
+        relayablePrefixes.add(settings.payload().fabricCidr());
+        return relayablePrefixes;
     }
 
-    /**
-     * The remote addresses and port of a tunnel. The address list is empty on the responder.
-     */
-    private record Place(List<IpAddress> addresses, int port, boolean initiator) {}
+    /** The remote addresses and port of a tunnel. The address list is empty on the responder. */
+    private record Target(List<IpAddress> addresses, int port, boolean initiator) {}
 
     private static Connection connection(
-            TunnelEnd here, TunnelEnd there, Place at, Selectors selectors) {
+            TunnelEnd here, TunnelEnd there, Target target, Selectors selectors) {
         return new Connection(
-                here.says().name(),
-                here.says().ikeKey(),
-                there.says().name(),
-                there.says().ikeKey(),
-                at.addresses(),
-                at.port(),
-                at.initiator(),
+                here.payload().name(),
+                here.payload().ikeKey(),
+                there.payload().name(),
+                there.payload().ikeKey(),
+                target.addresses(),
+                target.port(),
+                target.initiator(),
                 selectors.local(),
                 selectors.remote());
     }
@@ -196,20 +217,20 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
             @Nullable Connection connection,
             List<PathRoute> routes,
             Reason reason,
-            AlternatePaths detours) {
+            AlternatePaths alternates) {
         return new PeerPlan(
                 there.node(),
-                there.says().name(),
+                there.payload().name(),
                 kind,
-                there.says().fabricAddress(),
-                kind == Kind.BACKBONE || here.says().isClosedTo(there.says())
+                there.payload().fabricAddress(),
+                kind == Kind.BACKBONE || here.payload().isIsolatedFrom(there.payload())
                         ? List.of()
-                        : settings.payload().cloud().probes(there.says()),
+                        : settings.payload().cloud().probeAddresses(there.payload()),
                 via,
                 connection,
                 routes,
                 reason,
-                detours);
+                alternates);
     }
 
     private List<PathRoute> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
@@ -224,21 +245,23 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     }
 
     /**
-     * Returns the source address for a route. Routes to pods use a local pod gateway address, so that the host itself can reach those pods. A connector without pods of that IP family uses its address in the cluster CIDR. All other routes use the fabric address.
+     * Returns the source address for a route. Routes to pods use a local pod gateway address, so
+     * that the host itself can reach those pods. A connector without pods of that IP family uses
+     * its address in the cluster CIDR. All other routes use the fabric address.
      */
     private IpAddress source(TunnelEnd here, Cidr remote) {
         var fabric = settings.payload().fabricCidr();
         if (fabric.contains(remote.gateway()) || fabric.equals(remote)) {
-            return here.says().fabricAddress();
+            return here.payload().fabricAddress();
         }
         var clusters =
                 settings.payload().clusterCidrs().stream()
-                        .filter(_ -> here.says().isConnector())
+                        .filter(_ -> here.payload().isConnector())
                         .filter(cluster -> cluster.contains(remote))
                         .map(Cidr::base);
-        return Stream.concat(here.says().podCidrs().stream().map(Cidr::gateway), clusters)
+        return Stream.concat(here.payload().podCidrs().stream().map(Cidr::gateway), clusters)
                 .filter(address -> address.isV6() == remote.isV6())
                 .findFirst()
-                .orElse(here.says().fabricAddress());
+                .orElse(here.payload().fabricAddress());
     }
 }

@@ -15,42 +15,47 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The selection of uplinks through which a node's tunnels leave the site. Selecting another uplink produces new IKE connections, which are established and verified before the old ones are removed.
- * @param selected the selected uplink, optionally followed by one of the other IP family for peers that lack the first family
- * @param managed the uplinks listed in the node's settings; packets with the source address of such an uplink are routed through it
+ * The selection of uplinks through which a node's tunnels leave the site. Selecting another uplink
+ * produces new IKE connections, which are established and verified before the old ones are removed.
+ *
+ * @param selected the selected uplink, optionally followed by one of the other IP family for peers
+ *     that lack the first family
+ * @param managed the uplinks listed in the node's settings; packets with the source address of such
+ *     an uplink are routed through it
  * @param nat64 the NAT64 prefix; null if there is none
  * @param exhausted whether no uplink may be used, because all have exhausted their data budgets
- * @param barred the addresses of the uplinks that have exhausted their budgets; tunnels on them are removed even if there is no replacement
+ * @param barred the addresses of the uplinks that have exhausted their budgets; tunnels on them are
+ *     removed even if there is no replacement
  */
 public record UplinkChoice(
-        List<Uplink> taken,
+        List<Uplink> selected,
         List<Uplink> managed,
         @Nullable Nat64 nat64,
-        boolean spent,
+        boolean exhausted,
         List<IpAddress> barred) {
-    /**
-     * The choice that selects no uplink, so that tunnels follow the host's routes.
-     */
-    public static final UplinkChoice PLAIN =
+    /** The choice that selects no uplink, so that tunnels follow the host's routes. */
+    public static final UplinkChoice HOST_ROUTES =
             new UplinkChoice(List.of(), List.of(), null, false, List.of());
 
     /**
-     * The priority of the first uplink routing rule, just before the main table's rule. The non-default routes of the main table still take precedence.
+     * The priority of the first uplink routing rule, just before the main table's rule. The
+     * non-default routes of the main table still take precedence.
      */
     private static final int PRIORITY = 32_000;
 
     public UplinkChoice {
-        taken = List.copyOf(taken);
+        selected = List.copyOf(selected);
         managed = List.copyOf(managed);
         barred = List.copyOf(barred);
     }
 
     /**
-     * Returns the first of a peer's addresses that is reachable through the uplink, translated by NAT64 if necessary, or null if there is none.
+     * Returns the first of a peer's addresses that is reachable through the uplink, translated by
+     * NAT64 if necessary, or null if there is none.
      */
-    public static @Nullable IpAddress reached(
-            List<IpAddress> addresses, Uplink by, @Nullable Nat64 nat64) {
-        boolean v6 = by.address().isV6();
+    public static @Nullable IpAddress reachableAddress(
+            List<IpAddress> addresses, Uplink uplink, @Nullable Nat64 nat64) {
+        boolean v6 = uplink.address().isV6();
         return Stream.concat(
                         addresses.stream().filter(each -> each.isV6() == v6),
                         addresses.stream()
@@ -62,16 +67,18 @@ public record UplinkChoice(
     }
 
     /**
-     * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the host's routes already give that result.
+     * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the
+     * host's routes already give that result.
      */
-    public Plan of(Plan plan, HostNetwork host) {
+    public Plan applyTo(Plan plan, HostNetwork host) {
         var moved =
                 plan.peers().values().stream()
-                        .filter(peer -> leaves(peer, host))
+                        .filter(peer -> usesDefaultRoute(peer, host))
                         .filter(peer ->
-                                spent
+                                exhausted
                                         || !managed.isEmpty()
-                                        || !Objects.equals(peer.connection(), steered(peer)))
+                                        || !Objects.equals(
+                                                peer.connection(), connectionOnUplink(peer)))
                         .toList();
         if (moved.isEmpty() && managed.isEmpty()) {
             return plan;
@@ -82,19 +89,20 @@ public record UplinkChoice(
         var direct = new TreeMap<>(plan.direct());
         for (var peer : moved) {
             var daemon = peer.daemon() == PeerPlan.Daemon.RELAY ? relay : direct;
-            var former = peer.connection() == null ? null : daemon.remove(peer.connection().key());
-            var connection = steered(peer);
+            var previous =
+                    peer.connection() == null ? null : daemon.remove(peer.connection().key());
+            var connection = connectionOnUplink(peer);
             // If no selected uplink reaches the peer, the host would route it through a barred
             // uplink.
-            if (spent
+            if (exhausted
                     || (!barred.isEmpty()
                             && connection != null
                             && connection.localAddress() == null)) {
                 peers.remove(peer.peer());
-            } else if (former != null && connection != null) {
-                daemon.put(connection.key(), new Planned<>(connection, former.reason()));
-                peers.put(peer.peer(), peer.with(connection, peer.detours().barring(barred)));
-                lead(peer, connection, ip);
+            } else if (previous != null && connection != null) {
+                daemon.put(connection.key(), new Planned<>(connection, previous.reason()));
+                peers.put(peer.peer(), peer.with(connection, peer.alternates().withBarred(barred)));
+                addPeerRoutes(peer, connection, ip);
             }
         }
         rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
@@ -111,29 +119,33 @@ public record UplinkChoice(
     }
 
     /**
-     * Returns whether traffic to the peer uses a default route, as far as the local node can determine.
+     * Returns whether traffic to the peer uses a default route, as far as the local node can
+     * determine.
      */
-    public static boolean leaves(PeerPlan peer, HostNetwork host) {
+    public static boolean usesDefaultRoute(PeerPlan peer, HostNetwork host) {
         var connection = peer.overUdp();
         return peer.via() != PeerPlan.Via.LAN
                 && (connection == null
-                        || connection.remoteAddresses().stream().limit(1).noneMatch(host::isNear));
+                        || connection.remoteAddresses().stream()
+                                .limit(1)
+                                .noneMatch(host::hasSpecificRoute));
     }
 
-    private @Nullable Connection steered(PeerPlan peer) {
+    private @Nullable Connection connectionOnUplink(PeerPlan peer) {
         var connection = peer.connection();
         if (connection == null) {
             return null;
         }
-        if (!connection.initiator() && !barred.isEmpty() && !taken.isEmpty()) {
-            return connection.between(taken.getFirst().address(), connection.remoteAddresses());
+        if (!connection.initiator() && !barred.isEmpty() && !selected.isEmpty()) {
+            return connection.withAddresses(
+                    selected.getFirst().address(), connection.remoteAddresses());
         }
-        for (var uplink : taken) {
-            var first = reached(connection.remoteAddresses(), uplink, nat64);
+        for (var uplink : selected) {
+            var first = reachableAddress(connection.remoteAddresses(), uplink, nat64);
             if (first != null) {
                 var all = new LinkedHashSet<>(List.of(first));
                 all.addAll(connection.remoteAddresses());
-                return connection.between(
+                return connection.withAddresses(
                         managed.isEmpty() ? null : uplink.address(), List.copyOf(all));
             }
         }
@@ -141,15 +153,17 @@ public record UplinkChoice(
     }
 
     /**
-     * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole punching and TCP fallback do not bind to a source address, so they need these routes.
+     * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole
+     * punching and TCP fallback do not bind to a source address, so they need these routes.
      */
-    private void lead(PeerPlan peer, Connection connection, Map<String, Planned<IpResource>> ip) {
-        var punch = peer.detours().punch();
+    private void addPeerRoutes(
+            PeerPlan peer, Connection connection, Map<String, Planned<IpResource>> ip) {
+        var punch = peer.alternates().punch();
         Stream.concat(
                         connection.remoteAddresses().stream(),
-                        Stream.ofNullable(punch).map(hole -> hole.there().address()))
+                        Stream.ofNullable(punch).map(mappings -> mappings.remote().address()))
                 .forEach(to ->
-                        taken.stream()
+                        selected.stream()
                                 .filter(managed::contains)
                                 .filter(uplink -> uplink.address().isV6() == to.isV6())
                                 .forEach(uplink ->
@@ -167,7 +181,7 @@ public record UplinkChoice(
         for (var uplink : managed) {
             boolean v6 = uplink.address().isV6();
             int table = HostConfig.uplinkTable(uplink.device());
-            rules.add(new IpResource.SpecificRule(v6, PRIORITY));
+            rules.add(new IpResource.NonDefaultRoutesRule(v6, PRIORITY));
             rules.add(new IpResource.UplinkRoute(Cidr.of(uplink.address(), 0), table, uplink));
             rules.add(new IpResource.SourceRule(uplink.address(), table, PRIORITY + 1));
             rules.add(new IpResource.RuleToTable(v6, HostConfig.UPLINK_TABLE, PRIORITY + 2));

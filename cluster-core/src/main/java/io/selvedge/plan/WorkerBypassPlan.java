@@ -7,27 +7,30 @@ import java.util.ArrayList;
 import java.util.Set;
 
 /**
- * Rewrites a plan so that tunnels go to a connector's main IKE daemon when the assigned {@link IkeWorker} is unreachable.
+ * Rewrites a plan so that tunnels go to a connector's main IKE daemon when the assigned {@link
+ * IkeWorker} is unreachable.
  */
 public final class WorkerBypassPlan {
     private WorkerBypassPlan() {}
 
     /**
-     * Returns the plan with the workers of the given connectors bypassed, or the same plan if no tunnel is affected.
+     * Returns the plan with the workers of the given connectors bypassed, or the same plan if no
+     * tunnel is affected.
      */
     public static Plan of(Plan plan, Set<Subject> connectors) {
         var moved = new ArrayList<PeerPlan>();
         for (var connector : connectors) {
             var peer = plan.peers().get(connector);
-            var connection = peer == null ? null : peer.toMain();
-            var assigned = peer == null ? null : peer.detours().assigned();
+            var connection = peer == null ? null : peer.toMainDaemon();
+            var assigned = peer == null ? null : peer.alternates().assigned();
             if (peer != null && connection != null && assigned != null && connection.initiator()) {
                 moved.add(
-                        peer.by(
+                        peer.withConnection(
                                 connection,
-                                ("using the main IKE daemon because UDP port %d is" + " unreachable")
+                                ("using the main IKE daemon because UDP port %d is"
+                                                + " unreachable")
                                         .formatted(assigned.worker().port()),
-                                peer.detours()));
+                                peer.alternates()));
             }
         }
         return plan.withConnectors(moved);

@@ -8,7 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache with a maximum number of entries that evicts the least recently used entry. Not thread-safe.
+ * A cache with a maximum number of entries that evicts the least recently used entry. Not
+ * thread-safe.
  */
 public final class BoundedCache<K, V> {
     private final int max;
@@ -30,9 +31,9 @@ public final class BoundedCache<K, V> {
     }
 
     public V get(K key, Function<K, V> compute) {
-        var known = values.get(key);
-        if (known != null) {
-            return known;
+        var cached = values.get(key);
+        if (cached != null) {
+            return cached;
         }
         var computed = compute.apply(key);
         put(key, computed);

@@ -13,10 +13,12 @@ public record Quota(int recordsMax, long bytesMax, Rate rate) {
     /**
      * The quota for an unknown writer, just large enough for the records that accompany a grant.
      */
-    public static final Quota STRANGER = new Quota(16, 64 << 10, new Rate(4, 1, 200));
+    public static final Quota UNKNOWN_WRITER = new Quota(16, 64 << 10, new Rate(4, 1, 200));
 
     /**
-     * The quota for an edge or cloud agent. The rate is low because each record makes all subscribers recompute their plans. If updates arrive too fast, anti-entropy later fetches the latest version.
+     * The quota for an edge or cloud agent. The rate is low because each record makes all
+     * subscribers recompute their plans. If updates arrive too fast, anti-entropy later fetches the
+     * latest version.
      */
     public static final Quota NODE = new Quota(128, 1 << 20, new Rate(4, 1, 32));
 
@@ -30,19 +32,22 @@ public record Quota(int recordsMax, long bytesMax, Rate rate) {
     }
 
     /**
-     * Returns the quota for a cloud node that publishes observations about {@code nodes} nodes: a burst of several records per node, and then about two updates per node and minute.
+     * Returns the quota for a cloud node that publishes observations about {@code nodes} nodes: a
+     * burst of several records per node, and then about two updates per node and minute.
      */
-    public static Quota ofHub(int nodes) {
+    public static Quota forCloudNode(int nodes) {
         return new Quota(100_000, 64 << 20, new Rate(16 + nodes / 16, 1, 64 + 8 * nodes));
     }
 
     /**
-     * Returns the quota that a cloud node applies to a connector: a burst of four updates per node, and then one every few minutes. The rate can be low because a connector sends records to its edges directly.
+     * Returns the quota that a cloud node applies to a connector: a burst of four updates per node,
+     * and then one every few minutes. The rate can be low because a connector sends records to its
+     * edges directly.
      */
-    public static Quota betweenHubs(int nodes) {
-        var hub = ofHub(nodes);
+    public static Quota betweenCloudNodes(int nodes) {
+        var base = forCloudNode(nodes);
         int burst = Math.max(NODE.rate.burst(), 8 * nodes);
         var rate = new Rate(NODE.rate.tokens() + nodes / 256, 1, burst);
-        return new Quota(hub.recordsMax, hub.bytesMax, rate);
+        return new Quota(base.recordsMax, base.bytesMax, rate);
     }
 }

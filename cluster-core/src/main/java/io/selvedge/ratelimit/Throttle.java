@@ -19,7 +19,7 @@ public final class Throttle {
 
     /** Returns the units of work that may be done now. */
     public long left(Instant now) {
-        return Math.min(sustained.left(now), peak.left(now));
+        return Math.min(sustained.available(now), peak.available(now));
     }
 
     /** Records one unit of work. */

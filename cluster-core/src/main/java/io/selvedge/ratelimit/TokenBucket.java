@@ -33,7 +33,7 @@ public final class TokenBucket {
     }
 
     /** Returns the number of single tokens that can be taken before the bucket is empty. */
-    public long left(Instant now) {
+    public long available(Instant now) {
         return Math.max(0, Math.ceilDiv(refill(now), units(1)));
     }
 

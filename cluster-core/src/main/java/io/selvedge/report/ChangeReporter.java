@@ -24,72 +24,79 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Generates reports for the authority by comparing a node's plans and paths with the previous ones.
- * <p>The peers of the first plan are reported only after their paths have been observed. Their tunnels may be older than this process, so they are reported "as found". Tunnels that a previous process removed without a report are detectable by their absence from the first plan's peer inventory.
+ *
+ * <p>The peers of the first plan are reported only after their paths have been observed. Their
+ * tunnels may be older than this process, so they are reported "as found". Tunnels that a previous
+ * process removed without a report are detectable by their absence from the first plan's peer
+ * inventory.
+ *
  * <p>Not thread-safe.
  */
 public final class ChangeReporter {
     /**
-     * The approximate number of reports per batch when the full state is reported again. A batch fits into the smallest outbox.
+     * The approximate number of reports per batch when the full state is reported again. A batch
+     * fits into the smallest outbox.
      */
-    static final int RETOLD_AT_ONCE = 32;
+    static final int RESEND_BATCH_SIZE = 32;
 
     private @Nullable Plan plan;
     private long epoch;
-    private Map<Subject, Long> proven = Map.of();
+    private Map<Subject, Long> verifiedRelays = Map.of();
     private boolean lost;
-    private boolean retelling;
-    private @Nullable Subject retoldUpTo;
-    private final Map<Subject, Carriage> carriages = new TreeMap<>();
-    private final Set<Subject> unseen = new HashSet<>();
+    private boolean resending;
+    private @Nullable Subject resentUpTo;
+    private final Map<Subject, PathState> pathStates = new TreeMap<>();
+    private final Set<Subject> unobserved = new HashSet<>();
 
-    /**
-     * The properties of the path to a peer whose changes are reported.
-     */
-    private record Carriage(Way way, Set<Long> children, Set<String> ends) {
-        static final Carriage NONE = new Carriage(Way.NONE, Set.of(), Set.of());
+    /** The properties of the path to a peer whose changes are reported. */
+    private record PathState(Way way, Set<Long> childSas, Set<String> endpoints) {
+        static final PathState NONE = new PathState(Way.NONE, Set.of(), Set.of());
     }
 
     /**
-     * Records the authority's current epoch. If the epoch changed, the authority may have lost earlier reports, so this method starts to report the full state again.
+     * Records the authority's current epoch. If the epoch changed, the authority may have lost
+     * earlier reports, so this method starts to report the full state again.
      */
-    public List<Report> heardIn(long next) {
+    public List<Report> onEpoch(long next) {
         boolean same = epoch == next;
         epoch = next;
         return same ? List.of() : delivered(false);
     }
 
     /**
-     * Returns the reports to add now that the outbox has room. After reports were lost, the full state is reported again in small batches, so that it does not overflow the outbox. If more reports are lost meanwhile, the next round starts after the current one has covered all peers.
+     * Returns the reports to add now that the outbox has room. After reports were lost, the full
+     * state is reported again in small batches, so that it does not overflow the outbox. If more
+     * reports are lost meanwhile, the next round starts after the current one has covered all
+     * peers.
+     *
      * @param lossless whether no report was lost since the previous call
      */
-    public List<Report> delivered(boolean whole) {
+    public List<Report> delivered(boolean lossless) {
         if (plan == null) {
             return List.of();
         }
-        lost |= !whole;
-        if (lost && !retelling) {
+        lost |= !lossless;
+        if (lost && !resending) {
             lost = false;
-            retelling = true;
-            retoldUpTo = null;
+            resending = true;
+            resentUpTo = null;
         }
         var reports = new ArrayList<Report>();
-        while (retelling && reports.size() < RETOLD_AT_ONCE) {
-            var some = PeerListChunker.behind(retoldUpTo, plan.peers());
-            reports.add(some);
-            for (var peer : some.peers()) {
-                if (!unseen.contains(peer)) {
-                    reports.add(found(Objects.requireNonNull(plan.peers().get(peer))));
+        while (resending && reports.size() < RESEND_BATCH_SIZE) {
+            var inventory = PeerListChunker.chunkAfter(resentUpTo, plan.peers());
+            reports.add(inventory);
+            for (var peer : inventory.peers()) {
+                if (!unobserved.contains(peer)) {
+                    reports.add(currentState(Objects.requireNonNull(plan.peers().get(peer))));
                 }
-                retoldUpTo = peer;
+                resentUpTo = peer;
             }
-            retelling = !some.open();
+            resending = !inventory.open();
         }
         return reports;
     }
 
-    /**
-     * Returns the reports for a new plan, or an empty list if it equals the previous plan.
-     */
+    /** Returns the reports for a new plan, or an empty list if it equals the previous plan. */
     public List<Report> planned(Plan next) {
         var before = plan;
         if (next.equals(before)) {
@@ -108,7 +115,7 @@ public final class ChangeReporter {
         next.peers()
                 .forEach((peer, planned) -> {
                     if (before == null) {
-                        unseen.add(peer);
+                        unobserved.add(peer);
                     } else if (!peers.containsKey(peer)) {
 
                         reports.add(
@@ -117,8 +124,8 @@ public final class ChangeReporter {
                 });
         peers.forEach((peer, planned) -> {
             if (!next.peers().containsKey(peer)) {
-                carriages.remove(peer);
-                unseen.remove(peer);
+                pathStates.remove(peer);
+                unobserved.remove(peer);
 
                 reports.add(
                         tunnel(peer, Stage.REMOVED, Way.NONE, cause("no longer planned", planned)));
@@ -128,47 +135,51 @@ public final class ChangeReporter {
     }
 
     /**
-     * Records the relayed paths that probes have verified. Each path is identified by its peer and the time at which it was selected.
+     * Records the relayed paths that probes have verified. Each path is identified by its peer and
+     * the time at which it was selected.
      */
-    public void proven(Map<Subject, Long> paths) {
-        proven = paths;
+    public void verifiedRelays(Map<Subject, Long> paths) {
+        verifiedRelays = paths;
     }
 
     /**
      * Returns the reports for path changes since the previous observation.
-     * @param applied the plan that is applied to the host, which may be older than the latest plan; peers that have since been removed are not reported
-     * @param isDown tests whether a peer answers no probes, because an established tunnel to the relay does not show that the peer behind it is reachable
+     *
+     * @param applied the plan that is applied to the host, which may be older than the latest plan;
+     *     peers that have since been removed are not reported
+     * @param isDown tests whether a peer answers no probes, because an established tunnel to the
+     *     relay does not show that the peer behind it is reachable
      */
-    public List<Report> seen(
-            Plan held,
+    public List<Report> onPathsObserved(
+            Plan applied,
             ObservedPaths observed,
             Map<String, PeerPath> paths,
-            Predicate<Subject> dead) {
+            Predicate<Subject> isDown) {
         var reports = new ArrayList<Report>();
-        var wanted = plan == null ? held : plan;
-        for (var peer : held.peers().values()) {
+        var desired = plan == null ? applied : plan;
+        for (var peer : applied.peers().values()) {
             var path = paths.get(peer.name());
-            if (path == null || !wanted.peers().containsKey(peer.peer())) {
+            if (path == null || !desired.peers().containsKey(peer.peer())) {
                 continue;
             }
-            var way = way(path, dead.test(peer.peer()));
-            var before = carriages.getOrDefault(peer.peer(), Carriage.NONE);
+            var way = way(path, isDown.test(peer.peer()));
+            var before = pathStates.getOrDefault(peer.peer(), PathState.NONE);
             if (way == Way.RELAY
                     && before.way() != Way.RELAY
-                    && !Objects.equals(proven.get(peer.peer()), path.sinceMillis())) {
+                    && !Objects.equals(verifiedRelays.get(peer.peer()), path.sinceMillis())) {
                 continue;
             }
             // A replacement connection has no endpoints yet while the previous one is still in use.
-            var ends = ends(peer, observed);
+            var endpoints = endpoints(peer, observed);
             var now =
-                    new Carriage(
+                    new PathState(
                             way,
                             Set.copyOf(path.childIds()),
-                            ends.isEmpty() ? before.ends() : ends);
-            carriages.put(peer.peer(), now);
+                            endpoints.isEmpty() ? before.endpoints() : endpoints);
+            pathStates.put(peer.peer(), now);
             var stage = stage(before, now);
-            if (unseen.remove(peer.peer())) {
-                reports.add(found(peer));
+            if (unobserved.remove(peer.peer())) {
+                reports.add(currentState(peer));
             } else if (stage != null) {
                 reports.add(
                         tunnel(
@@ -182,64 +193,70 @@ public final class ChangeReporter {
     }
 
     /**
-     * Returns a report of a tunnel's current state, marked "as found" because the authority may already know it.
+     * Returns a report of a tunnel's current state, marked "as found" because the authority may
+     * already know it.
      */
-    private Report found(PeerPlan peer) {
-        var now = carriages.getOrDefault(peer.peer(), Carriage.NONE);
-        var stage = Objects.requireNonNullElse(stage(Carriage.NONE, now), Stage.PLANNED);
+    private Report currentState(PeerPlan peer) {
+        var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
+        var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), Stage.PLANNED);
         var rule = Cause.found(rule(Way.NONE, now.way(), stage));
         return tunnel(peer.peer(), stage, now.way(), cause(rule, peer));
     }
 
-    private static @Nullable Stage stage(Carriage before, Carriage now) {
+    private static @Nullable Stage stage(PathState before, PathState now) {
         if (now.way() != before.way()) {
             return switch (now.way()) {
                 case NONE -> Stage.LOST;
                 case RELAY -> Stage.RELAYED;
-                case DIRECT, LAN -> isOwn(before.way()) ? Stage.MOVED : Stage.ESTABLISHED;
+                case DIRECT, LAN -> isDirect(before.way()) ? Stage.MOVED : Stage.ESTABLISHED;
             };
         }
-        if (!isOwn(now.way())) {
+        if (!isDirect(now.way())) {
             return null;
         }
-        if (!before.ends().isEmpty() && !before.ends().containsAll(now.ends())) {
+        if (!before.endpoints().isEmpty() && !before.endpoints().containsAll(now.endpoints())) {
             return Stage.MOVED;
         }
-        return before.children().containsAll(now.children()) ? null : Stage.REKEYED;
+        return before.childSas().containsAll(now.childSas()) ? null : Stage.REKEYED;
     }
 
-    private static boolean isOwn(Way way) {
+    private static boolean isDirect(Way way) {
         return way == Way.DIRECT || way == Way.LAN;
     }
 
     private static String rule(Way before, Way now, Stage stage) {
         return switch (stage) {
             case ESTABLISHED -> "the direct path is healthy";
-            case RELAYED -> isOwn(before) ? "fell back from the direct path" : "the relayed path is healthy";
+            case RELAYED ->
+                    isDirect(before)
+                            ? "fell back from the direct path"
+                            : "the relayed path is healthy";
             case LOST, PLANNED -> "no path is healthy";
             case MOVED -> before == now ? "the endpoint address changed" : "the path changed";
             case REKEYED -> "rekeyed";
-            case REFUSED, REMOVED -> throw new AssertionError("this stage cannot result from observing a path");
+            case REFUSED, REMOVED ->
+                    throw new AssertionError("this stage cannot result from observing a path");
         };
     }
 
-    private static Set<String> ends(PeerPlan peer, ObservedPaths observed) {
-        var ends = new HashSet<String>();
+    private static Set<String> endpoints(PeerPlan peer, ObservedPaths observed) {
+        var endpoints = new HashSet<String>();
         var connection = peer.connection();
         if (connection != null) {
             observed.with(peer).stream()
                     .filter(each -> each.connection().equals(connection.name()))
                     .filter(each -> each.state() == IkeSa.State.ESTABLISHED)
-                    .forEach(each -> ends.add(each.localAddress() + " " + each.remoteAddress()));
+                    .forEach(each ->
+                            endpoints.add(each.localAddress() + " " + each.remoteAddress()));
         }
-        return ends;
+        return endpoints;
     }
 
-    private static Way way(PeerPath path, boolean dead) {
-        return switch (path.way()) {
+    private static Way way(PeerPath path, boolean isDown) {
+        return switch (path.type()) {
             case DIRECT -> Way.DIRECT;
             case LAN -> Way.LAN;
-            case RELAY -> dead ? Way.NONE : Way.RELAY;
+            case RELAY -> isDown ? Way.NONE : Way.RELAY;
             case NONE -> Way.NONE;
         };
     }

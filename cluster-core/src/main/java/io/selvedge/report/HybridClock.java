@@ -7,18 +7,21 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, never goes backwards, and stays ahead of every timestamp that it has accepted. Not thread-safe.
+ * A hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, never goes backwards,
+ * and stays ahead of every timestamp that it has accepted. Not thread-safe.
  */
 public final class HybridClock {
     /**
-     * The maximum time by which an untrusted timestamp may be ahead of the local wall clock and still be accepted.
+     * The maximum time by which an untrusted timestamp may be ahead of the local wall clock and
+     * still be accepted.
      */
-    public static final Duration AHEAD_MAX = Duration.ofMinutes(1);
+    public static final Duration MAX_SKEW = Duration.ofMinutes(1);
 
     private Hlc last;
 
     /**
-     * Creates a clock that continues after the given timestamp, such as the last one of a previous process.
+     * Creates a clock that continues after the given timestamp, such as the last one of a previous
+     * process.
      */
     public HybridClock(Hlc last) {
         this.last = last;
@@ -28,9 +31,7 @@ public final class HybridClock {
         return last;
     }
 
-    /**
-     * Returns a new timestamp that is later than all previous ones.
-     */
+    /** Returns a new timestamp that is later than all previous ones. */
     public Hlc next(Instant now) {
         long millis = Math.max(0, now.toEpochMilli());
         if (millis > last.millis()) {
@@ -43,26 +44,26 @@ public final class HybridClock {
         return last;
     }
 
-    /**
-     * Advances the clock to a timestamp from a trusted source, if that timestamp is later.
-     */
-    public void follow(Hlc heard) {
-        last = last.max(heard);
+    /** Advances the clock to a timestamp from a trusted source, if that timestamp is later. */
+    public void follow(Hlc remote) {
+        last = last.max(remote);
     }
 
     /**
-     * Advances the clock to a timestamp from an untrusted source. A timestamp that is too far ahead of the wall clock is ignored, so that one node cannot push all clocks forward.
+     * Advances the clock to a timestamp from an untrusted source. A timestamp that is too far ahead
+     * of the wall clock is ignored, so that one node cannot push all clocks forward.
      */
-    public void observe(Hlc heard, Instant now) {
-        if (heard.millis() <= now.plus(AHEAD_MAX).toEpochMilli()) {
-            follow(heard);
+    public void observe(Hlc remote, Instant now) {
+        if (remote.millis() <= now.plus(MAX_SKEW).toEpochMilli()) {
+            follow(remote);
         }
     }
 
     /**
-     * Returns whether this clock is further ahead of the wall clock than remote timestamps can explain, which means that the wall clock was set back.
+     * Returns whether this clock is further ahead of the wall clock than remote timestamps can
+     * explain, which means that the wall clock was set back.
      */
-    public boolean isAstray(Instant now) {
-        return last.millis() > now.plus(AHEAD_MAX).toEpochMilli();
+    public boolean isTooFarAhead(Instant now) {
+        return last.millis() > now.plus(MAX_SKEW).toEpochMilli();
     }
 }

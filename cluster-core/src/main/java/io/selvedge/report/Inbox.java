@@ -15,20 +15,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link Outbox}. It accepts each sequence number once, in order, and never from an earlier epoch. A batch that arrives too early is ignored and will be retransmitted.
- * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under a new key, and reports received under the old key must not be accepted again.
- * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt} only after the state that it acknowledges is durable.
+ * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link
+ * Outbox}. It accepts each sequence number once, in order, and never from an earlier epoch. A batch
+ * that arrives too early is ignored and will be retransmitted.
+ *
+ * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under
+ * a new key, and reports received under the old key must not be accepted again.
+ *
+ * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt}
+ * only after the state that it acknowledges is durable.
+ *
  * @param nonce the nonce of the {@link Hello} that opened the current epoch
  * @param epoch the current epoch; 0 before the first one
  * @param upTo the last accepted sequence number of each recent epoch
  * @param any whether any report has ever been accepted
  */
 public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean any) {
-    private static final long FORMER_MAX = 1L << 48;
+    private static final long PREVIOUS_EPOCH_MAX = 1L << 48;
 
-    /**
-     * The number of epochs whose last sequence number is remembered.
-     */
+    /** The number of epochs whose last sequence number is remembered. */
     static final int EPOCHS_MAX = 64;
 
     public static final Inbox EMPTY = new Inbox(0, 0, new TreeMap<>(), false);
@@ -37,119 +42,124 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         upTo = Collections.unmodifiableSortedMap(new TreeMap<>(upTo));
     }
 
-    /**
-     * A report with its first sequence number. A gap report covers several numbers.
-     */
-    public record Numbered(long number, TimestampedReport what) {}
+    /** A report with its first sequence number. A gap report covers several numbers. */
+    public record NumberedReport(long number, TimestampedReport what) {}
 
     /**
-     * A range of sequence numbers that the node has already discarded but the inbox has not accepted, which means that the journal lost those reports.
+     * A range of sequence numbers that the node has already discarded but the inbox has not
+     * accepted, which means that the journal lost those reports.
      */
-    public record Missing(long first, long last) {}
+    public record MissingRange(long first, long last) {}
 
     /**
      * The result of accepting a batch: the updated inbox and the new reports.
-     * @param missing the sequence numbers before the batch that will never arrive; null if there are none
+     *
+     * @param missing the sequence numbers before the batch that will never arrive; null if there
+     *     are none
      */
-    public record Taken(Inbox next, @Nullable Missing missing, List<Numbered> fresh) {
-        public Taken {
+    public record Accepted(Inbox next, @Nullable MissingRange missing, List<NumberedReport> fresh) {
+        public Accepted {
             fresh = List.copyOf(fresh);
         }
     }
 
-    /**
-     * Returns the last accepted sequence number of an epoch, or 0 if there is none.
-     */
-    public long takenOf(long epoch) {
+    /** Returns the last accepted sequence number of an epoch, or 0 if there is none. */
+    public long lastAccepted(long epoch) {
         return upTo.getOrDefault(epoch, 0L);
     }
 
     /**
-     * Returns an inbox with a new epoch that is higher than all previous ones. Returns this inbox if the request is a retransmission with the same nonce.
+     * Returns an inbox with a new epoch that is higher than all previous ones. Returns this inbox
+     * if the request is a retransmission with the same nonce.
      */
     public Inbox open(Hello hello) {
-        boolean again = epoch > 0 && hello.nonce() == nonce;
+        boolean retransmitted = epoch > 0 && hello.nonce() == nonce;
         // Clamp the value so that a node cannot exhaust the range of epoch numbers.
-        long former = Math.clamp(hello.former(), 0, FORMER_MAX);
-        return again ? this : opened(Math.max(epoch, former) + 1, hello.nonce());
+        long previousEpoch = Math.clamp(hello.previousEpoch(), 0, PREVIOUS_EPOCH_MAX);
+        return retransmitted ? this : opened(Math.max(epoch, previousEpoch) + 1, hello.nonce());
     }
 
-    /**
-     * Returns a copy in which the given epoch has been opened for the given nonce.
-     */
-    public Inbox opened(long next, long asked) {
+    /** Returns a copy in which the given epoch has been opened for the given nonce. */
+    public Inbox opened(long next, long requestNonce) {
         var all = new TreeMap<>(upTo);
         all.put(next, 0L);
-        return new Inbox(asked, next, latest(all), any);
+        return new Inbox(requestNonce, next, latest(all), any);
     }
 
     /**
-     * Returns a copy in which the reports of an epoch have been accepted up to the given sequence number.
+     * Returns a copy in which the reports of an epoch have been accepted up to the given sequence
+     * number.
      */
-    public Inbox tookUpTo(long current, long number) {
+    public Inbox acceptedUpTo(long current, long number) {
         var all = new TreeMap<>(upTo);
         all.put(current, number);
         return new Inbox(nonce, current, latest(all), true);
     }
 
-    /**
-     * Returns the receipt for a message that has already been applied to this inbox.
-     */
+    /** Returns the receipt for a message that has already been applied to this inbox. */
     public Receipt receipt(FromNode message) {
         return switch (message) {
-            case Hello hello -> new Receipt.Opened(epoch, takenOf(hello.former()), !any);
-            case Batch _ -> new Receipt.Journaled(epoch, takenOf(epoch));
+            case Hello hello ->
+                    new Receipt.Opened(epoch, lastAccepted(hello.previousEpoch()), !any);
+            case Batch _ -> new Receipt.Journaled(epoch, lastAccepted(epoch));
         };
     }
 
     /**
-     * Accepts the new reports in a batch. If there are none, the result's {@code next} is this inbox.
+     * Accepts the new reports in a batch. If there are none, the result's {@code next} is this
+     * inbox.
      */
-    public Taken take(Batch batch) {
-        return take(batch, Integer.MAX_VALUE);
+    public Accepted accept(Batch batch) {
+        return accept(batch, Integer.MAX_VALUE);
     }
 
     /**
-     * Accepts at most the given number of new reports from a batch. The node will retransmit the rest.
+     * Accepts at most the given number of new reports from a batch. The node will retransmit the
+     * rest.
      */
-    public Taken take(Batch batch, int most) {
+    public Accepted accept(Batch batch, int limit) {
         if (batch.epoch() < epoch) {
-            return new Taken(this, null, List.of());
+            return new Accepted(this, null, List.of());
         }
-        long taken = takenOf(batch.epoch());
-        var missing = taken + 1 < batch.base() ? new Missing(taken + 1, batch.base() - 1) : null;
-        long behind = missing == null ? taken : missing.last();
-        var fresh = new ArrayList<Numbered>();
+        long accepted = lastAccepted(batch.epoch());
+        var missing =
+                accepted + 1 < batch.base()
+                        ? new MissingRange(accepted + 1, batch.base() - 1)
+                        : null;
+        long position = missing == null ? accepted : missing.last();
+        var fresh = new ArrayList<NumberedReport>();
         long number = batch.first();
-        if (number > behind + 1) {
-            return new Taken(this, null, List.of());
+        if (number > position + 1) {
+            return new Accepted(this, null, List.of());
         }
         for (var reported : batch.reports()) {
-            if (fresh.size() >= most) {
+            if (fresh.size() >= limit) {
                 break;
             }
             long last = number + reported.report().numbers() - 1;
-            if (last > behind) {
+            if (last > position) {
                 fresh.add(
-                        number > behind
-                                ? new Numbered(number, reported)
-                                : rest(reported, behind, last));
-                behind = last;
+                        number > position
+                                ? new NumberedReport(number, reported)
+                                : rest(reported, position, last));
+                position = last;
             }
             number = last + 1;
         }
         return fresh.isEmpty()
-                ? new Taken(this, null, List.of())
-                : new Taken(tookUpTo(batch.epoch(), behind), missing, fresh);
+                ? new Accepted(this, null, List.of())
+                : new Accepted(acceptedUpTo(batch.epoch(), position), missing, fresh);
     }
 
     /**
-     * Returns the remainder of a gap report whose first sequence numbers have already been accepted.
+     * Returns the remainder of a gap report whose first sequence numbers have already been
+     * accepted.
      */
-    private static Numbered rest(TimestampedReport reported, long taken, long last) {
+    private static NumberedReport rest(TimestampedReport reported, long accepted, long last) {
         var gap = (Gap) reported.report();
-        var rest = new Gap(gap.why(), last - taken, gap.since());
-        return new Numbered(taken + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
+        var rest = new Gap(gap.why(), last - accepted, gap.since());
+        return new NumberedReport(
+                accepted + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
     }
 
     private static SortedMap<Long, Long> latest(TreeMap<Long, Long> all) {

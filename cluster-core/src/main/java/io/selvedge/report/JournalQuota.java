@@ -11,60 +11,58 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rate-limits the reports that one node may write to the authority's journal. Reports above the limit wait in the node's outbox. The quota is measured in reports, because each report permanently adds a journal event and audit rows. Not thread-safe.
+ * Rate-limits the reports that one node may write to the authority's journal. Reports above the
+ * limit wait in the node's outbox. The quota is measured in reports, because each report
+ * permanently adds a journal event and audit rows. Not thread-safe.
  */
 public final class JournalQuota {
-    /**
-     * The fixed cost of committing one message to the journal, in reports.
-     */
-    static final int COMMIT = 4;
+    /** The fixed cost of committing one message to the journal, in reports. */
+    static final int COMMIT_COST = 4;
 
     /**
-     * The additional cost of opening a new epoch, in reports. A well-behaved node needs a new epoch only once in the lifetime of its disk.
+     * The additional cost of opening a new epoch, in reports. A well-behaved node needs a new epoch
+     * only once in the lifetime of its disk.
      */
-    static final int EPOCH = 28;
+    static final int EPOCH_COST = 28;
 
-    private final TokenBucket left;
+    private final TokenBucket tokens;
     private final Consumer<FromNode> journaled;
     private @Nullable Receipt last;
 
     /**
      * Creates a quota that draws from the given token bucket.
+     *
      * @param journaled called for each message that added something to the journal
      */
-    JournalQuota(TokenBucket left, Consumer<FromNode> journaled) {
+    JournalQuota(TokenBucket tokens, Consumer<FromNode> journaled) {
         this.journaled = journaled;
-        this.left = left;
+        this.tokens = tokens;
     }
 
-    /**
-     * Returns the quota that a node applies to its own sending.
-     */
-    static JournalQuota kept() {
+    /** Returns the quota that a node applies to its own sending. */
+    static JournalQuota forSender() {
         return new JournalQuota(new TokenBucket(FloodLimits.JOURNAL_SEND, Instant.EPOCH), _ -> {});
     }
 
-    /**
-     * Returns the quota that a gateway enforces on a node.
-     */
-    static JournalQuota granted(Consumer<FromNode> journaled) {
+    /** Returns the quota that a gateway enforces on a node. */
+    static JournalQuota forGateway(Consumer<FromNode> journaled) {
         return new JournalQuota(
                 new TokenBucket(FloodLimits.JOURNAL_RECEIVE, Instant.EPOCH), journaled);
     }
 
-    public boolean isSpent(Instant now) {
-        return left.isEmpty(now);
+    public boolean isExhausted(Instant now) {
+        return tokens.isEmpty(now);
     }
 
-    /**
-     * Charges the cost of a message, even if that overdraws the quota.
-     */
+    /** Charges the cost of a message, even if that overdraws the quota. */
     public void spend(FromNode message) {
-        left.take(cost(message));
+        tokens.take(cost(message));
     }
 
     /**
-     * Records the journal's response to a message. The cost is refunded if the message was a duplicate, arrived too early, or found the journal unavailable.
+     * Records the journal's response to a message. The cost is refunded if the message was a
+     * duplicate, arrived too early, or found the journal unavailable.
+     *
      * @param receipt the journal's receipt; null if there was none
      */
     public void answered(FromNode message, @Nullable Receipt receipt) {
@@ -77,14 +75,14 @@ public final class JournalQuota {
     }
 
     void refund(FromNode message) {
-        left.take(-cost(message));
+        tokens.take(-cost(message));
     }
 
     static int cost(FromNode message) {
-        return COMMIT
+        return COMMIT_COST
                 + switch (message) {
                     case ReportMessage.Batch batch -> batch.reports().size();
-                    case ReportMessage.Hello _ -> EPOCH;
+                    case ReportMessage.Hello _ -> EPOCH_COST;
                 };
     }
 }

@@ -16,24 +16,33 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a node's reports until the authority acknowledges them. Reports have consecutive sequence numbers, and a report that has to be dropped is replaced by a {@link Gap}. When space runs out, telemetry is dropped before decisions.
- * <p>A sequence number is used only once per epoch. After a start from a file that may have lost data, the outbox requests a new epoch, learns which reports of the previous epoch were accepted, and renumbers the rest. Until then it accepts reports but sends none.
- * <p>Not thread-safe. The caller writes {@link #pending} to disk, confirms this with {@link #written}, and then sends the messages from {@link #due}, so no report is sent before it is on disk. Times in milliseconds are on a monotonic clock.
+ * Stores a node's reports until the authority acknowledges them. Reports have consecutive sequence
+ * numbers, and a report that has to be dropped is replaced by a {@link Gap}. When space runs out,
+ * telemetry is dropped before decisions.
+ *
+ * <p>A sequence number is used only once per epoch. After a start from a file that may have lost
+ * data, the outbox requests a new epoch, learns which reports of the previous epoch were accepted,
+ * and renumbers the rest. Until then it accepts reports but sends none.
+ *
+ * <p>Not thread-safe. The caller writes {@link #pending} to disk, confirms this with {@link
+ * #written}, and then sends the messages from {@link #due}, so no report is sent before it is on
+ * disk. Times in milliseconds are on a monotonic clock.
  */
 public final class Outbox {
     /**
-     * The number of acknowledged reports after which the acknowledgement must be written to disk. This limits how many reports are sent again after a restart.
+     * The number of acknowledged reports after which the acknowledgement must be written to disk.
+     * This limits how many reports are sent again after a restart.
      */
     private static final long UNWRITTEN_ACKS_MAX = 64;
 
     private final OutboxSettings settings;
     private final HybridClock clock;
-    private final SendWindow delivery;
-    private Deque<StoredReport> kept;
+    private final SendWindow sendWindow;
+    private Deque<StoredReport> reports;
     private long bytes;
     private long epoch;
-    private long former;
-    private long formerLast;
+    private long previousEpoch;
+    private long previousEpochLast;
     private long last;
     private long written;
     private long base;
@@ -42,25 +51,20 @@ public final class Outbox {
     private long nonce;
     private long dropped;
 
-    /**
-     * The write that is needed to bring the outbox file up to date.
-     */
+    /** The write that is needed to bring the outbox file up to date. */
     public sealed interface Pending {}
 
     public record Nothing() implements Pending {}
 
-    /**
-     * Lines to append to the outbox file.
-     */
+    /** Lines to append to the outbox file. */
     public record Append(List<OutboxLine> lines) implements Pending {}
 
-    /**
-     * Lines that replace the entire content of the outbox file.
-     */
+    /** Lines that replace the entire content of the outbox file. */
     public record Rewrite(List<OutboxLine> lines) implements Pending {}
 
     /**
      * The statistics of an outbox.
+     *
      * @param depth the number of unacknowledged reports
      * @param oldest the creation time of the oldest unacknowledged report; null if there is none
      * @param acknowledged the last acknowledged sequence number in {@code epoch}
@@ -74,18 +78,18 @@ public final class Outbox {
             long acknowledged,
             long dropped) {}
 
-    private Outbox(OutboxReplay reading, long nonce, OutboxSettings settings) {
+    private Outbox(OutboxReplay replay, long nonce, OutboxSettings settings) {
         this.settings = settings;
-        this.clock = new HybridClock(reading.hlc());
-        this.delivery = new SendWindow(settings);
-        this.kept = new ArrayDeque<>(reading.kept());
-        this.bytes = cost(kept);
-        this.epoch = reading.epoch();
-        this.former = reading.former();
-        this.formerLast = reading.formerLast();
-        this.last = reading.last();
-        this.written = reading.last();
-        this.base = kept.isEmpty() ? last + 1 : kept.getFirst().first();
+        this.clock = new HybridClock(replay.hlc());
+        this.sendWindow = new SendWindow(settings);
+        this.reports = new ArrayDeque<>(replay.reports());
+        this.bytes = cost(reports);
+        this.epoch = replay.epoch();
+        this.previousEpoch = replay.previousEpoch();
+        this.previousEpochLast = replay.previousEpochLast();
+        this.last = replay.last();
+        this.written = replay.last();
+        this.base = reports.isEmpty() ? last + 1 : reports.getFirst().first();
         this.baseWritten = base;
         this.nonce = nonce;
         this.rewrite = epoch == 0;
@@ -93,6 +97,7 @@ public final class Outbox {
 
     /**
      * Restores an outbox from the lines of its file.
+     *
      * @param damaged whether the file may have lost lines
      * @param nonce a value that this node has never used before, for requesting an epoch
      */
@@ -105,12 +110,10 @@ public final class Outbox {
         return new Outbox(OutboxReplay.of(lines, damaged, now), nonce, settings);
     }
 
-    /**
-     * Adds a report. If the outbox exceeds its size limit, older reports are dropped.
-     */
+    /** Adds a report. If the outbox exceeds its size limit, older reports are dropped. */
     public void add(Report report, Instant now) {
         var next = StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), report));
-        kept.add(next);
+        reports.add(next);
         bytes += next.cost();
         last = next.last();
         if (bytes > settings.bytesMax()) {
@@ -121,20 +124,18 @@ public final class Outbox {
     /**
      * Records a gap for reports that were dropped for lack of space before they reached the outbox.
      */
-    public void missed(long many, Instant now) {
-        add(new Gap(Gap.Why.NO_ROOM, many, clock.last()), now);
-        dropped += many;
+    public void missed(long count, Instant now) {
+        add(new Gap(Gap.Why.NO_ROOM, count, clock.last()), now);
+        dropped += count;
     }
 
-    /**
-     * Returns the data that has not been written to disk yet.
-     */
+    /** Returns the data that has not been written to disk yet. */
     public Pending pending() {
         if (rewrite) {
-            return new Rewrite(image());
+            return new Rewrite(allLines());
         }
         var lines = new ArrayDeque<OutboxLine>();
-        for (var each = kept.descendingIterator(); each.hasNext(); ) {
+        for (var each = reports.descendingIterator(); each.hasNext(); ) {
             var next = each.next();
             if (next.first() <= written) {
                 break;
@@ -144,7 +145,7 @@ public final class Outbox {
         boolean ackDue =
                 base > baseWritten
                         && (!lines.isEmpty()
-                                || kept.isEmpty()
+                                || reports.isEmpty()
                                 || base - baseWritten >= UNWRITTEN_ACKS_MAX);
         if (ackDue) {
             lines.addFirst(new OutboxLine.Acknowledged(epoch, base - 1));
@@ -152,9 +153,7 @@ public final class Outbox {
         return lines.isEmpty() ? new Nothing() : new Append(List.copyOf(lines));
     }
 
-    /**
-     * Confirms that the data returned by {@link #pending} is on disk.
-     */
+    /** Confirms that the data returned by {@link #pending} is on disk. */
     public void written() {
         written = last;
         baseWritten = base;
@@ -162,63 +161,62 @@ public final class Outbox {
     }
 
     /**
-     * Makes the next {@link #pending} write a full rewrite, which removes acknowledged reports from the file.
+     * Makes the next {@link #pending} write a full rewrite, which removes acknowledged reports from
+     * the file.
      */
     public void compact() {
         rewrite = true;
     }
 
     /**
-     * Returns the messages to send now: report batches, or a request for an epoch if the outbox has none.
+     * Returns the messages to send now: report batches, or a request for an epoch if the outbox has
+     * none.
      */
     public List<ReportMessage.FromNode> due(long millis) {
         return epoch == 0
-                ? delivery.ask(new ReportMessage.Hello(nonce, former), millis)
-                : delivery.batches(kept, epoch, written, millis);
+                ? sendWindow.requestEpoch(new ReportMessage.Hello(nonce, previousEpoch), millis)
+                : sendWindow.batches(reports, epoch, written, millis);
     }
 
-    /**
-     * Handles an acknowledgement or a new epoch from a gateway.
-     */
+    /** Handles an acknowledgement or a new epoch from a gateway. */
     public void received(ReportMessage.FromGateway message, long millis) {
         clock.follow(message.now());
         switch (message) {
             case ReportMessage.Welcome welcome -> {
                 if (epoch == 0 && welcome.nonce() == nonce) {
-                    adopt(welcome);
+                    adoptEpoch(welcome);
                 }
             }
             case ReportMessage.Ack(_, long acked, long upTo, _) -> {
                 if (epoch != 0 && (acked > epoch || (acked == epoch && upTo > written))) {
-                    ask();
+                    requestEpoch();
                 } else if (acked == epoch && upTo >= base) {
-                    drop(kept, upTo);
+                    drop(reports, upTo);
                     base = upTo + 1;
-                    bytes = cost(kept);
-                    delivery.acknowledged(upTo, millis);
+                    bytes = cost(reports);
+                    sendWindow.acknowledged(upTo, millis);
                 }
             }
         }
     }
 
     /**
-     * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those of previous processes.
+     * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those
+     * of previous processes.
      */
     public Hlc time() {
         return clock.last();
     }
 
-    /**
-     * Returns the number of consecutive timeouts while waiting for a gateway's response.
-     */
-    public int silences() {
-        return delivery.silences();
+    /** Returns the number of consecutive timeouts while waiting for a gateway's response. */
+    public int consecutiveTimeouts() {
+        return sendWindow.consecutiveTimeouts();
     }
 
     public Status status() {
-        var oldest = kept.peekFirst();
+        var oldest = reports.peekFirst();
         return new Status(
-                kept.size(),
+                reports.size(),
                 bytes,
                 oldest == null ? null : oldest.what().at(),
                 epoch,
@@ -227,50 +225,51 @@ public final class Outbox {
     }
 
     /**
-     * Removes the reports up to and including a sequence number. A gap that spans that number is shortened.
+     * Removes the reports up to and including a sequence number. A gap that spans that number is
+     * shortened.
      */
-    static void drop(Deque<StoredReport> kept, long upTo) {
-        while (!kept.isEmpty() && kept.getFirst().first() <= upTo) {
-            var first = kept.removeFirst();
+    static void drop(Deque<StoredReport> reports, long upTo) {
+        while (!reports.isEmpty() && reports.getFirst().first() <= upTo) {
+            var first = reports.removeFirst();
             if (first.last() > upTo) {
-                kept.addFirst(first.behind(upTo));
+                reports.addFirst(first.remainderAfter(upTo));
             }
         }
     }
 
-    private void ask() {
-        former = epoch;
-        formerLast = last;
+    private void requestEpoch() {
+        previousEpoch = epoch;
+        previousEpochLast = last;
         epoch = 0;
         nonce++;
         rewrite = true;
-        delivery.restart();
+        sendWindow.restart();
     }
 
-    private void adopt(ReportMessage.Welcome welcome) {
-        drop(kept, Math.min(welcome.formerUpTo(), formerLast));
-        var first = kept.peekFirst();
-        boolean neverMissed = former == 0 && welcome.first();
+    private void adoptEpoch(ReportMessage.Welcome welcome) {
+        drop(reports, Math.min(welcome.previousUpTo(), previousEpochLast));
+        var first = reports.peekFirst();
+        boolean neverMissed = previousEpoch == 0 && welcome.first();
         if (neverMissed && first != null && isLostDisk(first)) {
-            kept.removeFirst();
+            reports.removeFirst();
         }
-        var anew = new ArrayDeque<StoredReport>();
+        var renumbered = new ArrayDeque<StoredReport>();
         long number = 0;
-        for (var each : kept) {
-            anew.add(each.at(number + 1));
-            number = anew.getLast().last();
+        for (var each : reports) {
+            renumbered.add(each.renumbered(number + 1));
+            number = renumbered.getLast().last();
         }
-        kept = anew;
-        bytes = cost(kept);
+        reports = renumbered;
+        bytes = cost(reports);
         epoch = welcome.epoch();
-        former = 0;
-        formerLast = 0;
+        previousEpoch = 0;
+        previousEpochLast = 0;
         last = number;
         written = 0;
         base = 1;
         baseWritten = 1;
         rewrite = true;
-        delivery.restart();
+        sendWindow.restart();
     }
 
     private static boolean isLostDisk(StoredReport first) {
@@ -287,42 +286,44 @@ public final class Outbox {
     }
 
     /**
-     * Replaces the oldest matching reports with gaps until the outbox fits the target size. The newest report is never dropped.
+     * Replaces the oldest matching reports with gaps until the outbox fits the target size. The
+     * newest report is never dropped.
      */
-    private void drop(Predicate<StoredReport> which, long target) {
-        var row = new ArrayDeque<StoredReport>();
-        long over = bytes - target;
-        var newest = kept.peekLast();
-        for (var each : kept) {
+    private void drop(Predicate<StoredReport> droppable, long target) {
+        var result = new ArrayDeque<StoredReport>();
+        long excess = bytes - target;
+        var newest = reports.peekLast();
+        for (var each : reports) {
             var next = each;
-            if (over > 0 && !each.equals(newest) && !each.isGap() && which.test(each)) {
-                next = each.dropped();
+            if (excess > 0 && !each.equals(newest) && !each.isGap() && droppable.test(each)) {
+                next = each.asGap();
                 dropped++;
             }
-            var before = row.peekLast();
-            if (before != null && before.joins(next) && before.last() != formerLast) {
-                next = row.removeLast().joined(next);
-                over -= before.cost();
+            var before = result.peekLast();
+            if (before != null && before.canMergeWith(next) && before.last() != previousEpochLast) {
+                next = result.removeLast().mergedWith(next);
+                excess -= before.cost();
             }
-            row.add(next);
-            over -= each.cost() - next.cost();
+            result.add(next);
+            excess -= each.cost() - next.cost();
         }
-        kept = row;
-        bytes = cost(kept);
+        reports = result;
+        bytes = cost(reports);
     }
 
-    private List<OutboxLine> image() {
+    private List<OutboxLine> allLines() {
         var lines = new ArrayList<OutboxLine>();
-        long before = kept.isEmpty() ? last : kept.getFirst().first() - 1;
+        long before = reports.isEmpty() ? last : reports.getFirst().first() - 1;
         lines.add(new OutboxLine.Head(epoch, before, clock.last()));
-        for (var each : kept) {
-            long of = epoch == 0 && each.first() <= formerLast ? former : epoch;
-            lines.add(new OutboxLine.Entry(of, each.first(), each.what()));
+        for (var each : reports) {
+            long entryEpoch =
+                    epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;
+            lines.add(new OutboxLine.Entry(entryEpoch, each.first(), each.what()));
         }
         return List.copyOf(lines);
     }
 
-    private static long cost(Deque<StoredReport> kept) {
-        return kept.stream().mapToLong(StoredReport::cost).sum();
+    private static long cost(Deque<StoredReport> reports) {
+        return reports.stream().mapToLong(StoredReport::cost).sum();
     }
 }

@@ -7,36 +7,37 @@ import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
 /**
- * One line of the outbox file. The file is a sequence of these lines that starts with a {@link Head}.
+ * One line of the outbox file. The file is a sequence of these lines that starts with a {@link
+ * Head}.
  */
 public sealed interface OutboxLine {
     /**
-     * The exclusive upper bound for sequence numbers, epochs and clock values in milliseconds. No node reaches it in its lifetime.
+     * The exclusive upper bound for sequence numbers, epochs and clock values in milliseconds. No
+     * node reaches it in its lifetime.
      */
-    long BELOW = 1L << 48;
+    long VALUE_LIMIT = 1L << 48;
 
-    /**
-     * Returns whether all values are in the range that an outbox can have written.
-     */
-    default boolean isPossible() {
+    /** Returns whether all values are in the range that an outbox can have written. */
+    default boolean isValid() {
         return switch (this) {
             case Head(long epoch, long last, var hlc) ->
-                    isCount(epoch) && isCount(last) && isCount(hlc.millis());
+                    isInRange(epoch) && isInRange(last) && isInRange(hlc.millis());
             case Entry(long epoch, long number, var what) ->
-                    isCount(epoch)
-                            && isCount(number)
+                    isInRange(epoch)
+                            && isInRange(number)
                             && number > 0
-                            && isCount(what.report().numbers())
-                            && isCount(what.hlc().millis());
-            case Acknowledged(long epoch, long upTo) -> isCount(epoch) && isCount(upTo);
+                            && isInRange(what.report().numbers())
+                            && isInRange(what.hlc().millis());
+            case Acknowledged(long epoch, long upTo) -> isInRange(epoch) && isInRange(upTo);
         };
     }
 
     /**
-     * Returns the number of leading lines whose sequence numbers are consistent with a file that has lost no lines.
+     * Returns the number of leading lines whose sequence numbers are consistent with a file that
+     * has lost no lines.
      */
     static int inSequence(List<OutboxLine> lines) {
-        long last = BELOW;
+        long last = VALUE_LIMIT;
         for (int i = 0; i < lines.size(); i++) {
             switch (lines.get(i)) {
                 case Head head -> last = head.last();
@@ -56,12 +57,13 @@ public sealed interface OutboxLine {
         return lines.size();
     }
 
-    private static boolean isCount(long number) {
-        return number >= 0 && number < BELOW;
+    private static boolean isInRange(long number) {
+        return number >= 0 && number < VALUE_LIMIT;
     }
 
     /**
      * The first line of the outbox file, with the state from which the following lines continue.
+     *
      * @param epoch the current epoch; 0 while the outbox is requesting one
      * @param last the last sequence number assigned before the following lines
      * @param hlc a timestamp that is no earlier than that of the last report
@@ -69,12 +71,11 @@ public sealed interface OutboxLine {
     record Head(long epoch, long last, Hlc hlc) implements OutboxLine {}
 
     /**
-     * A report with its sequence number. The epoch is 0 for reports added while the outbox has no epoch.
+     * A report with its sequence number. The epoch is 0 for reports added while the outbox has no
+     * epoch.
      */
     record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
 
-    /**
-     * Records that all reports of the epoch up to this sequence number were acknowledged.
-     */
+    /** Records that all reports of the epoch up to this sequence number were acknowledged. */
     record Acknowledged(long epoch, long upTo) implements OutboxLine {}
 }

@@ -12,34 +12,41 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The state of an outbox as restored from its file. If lines may be missing, the outbox must request a new epoch, because it may already have used sequence numbers that the file no longer shows.
+ * The state of an outbox as restored from its file. If lines may be missing, the outbox must
+ * request a new epoch, because it may already have used sequence numbers that the file no longer
+ * shows.
+ *
  * @param epoch the current epoch; 0 if a new epoch must be requested
- * @param previousEpoch if a new epoch must be requested, the epoch of the reports up to {@code previousEpochLast}
+ * @param previousEpoch if a new epoch must be requested, the epoch of the reports up to {@code
+ *     previousEpochLast}
  * @param last the last sequence number assigned
  */
 record OutboxReplay(
-        long epoch, long former, long formerLast, long last, Hlc hlc, List<StoredReport> kept) {
+        long epoch,
+        long previousEpoch,
+        long previousEpochLast,
+        long last,
+        Hlc hlc,
+        List<StoredReport> reports) {
     OutboxReplay {
-        kept = List.copyOf(kept);
+        reports = List.copyOf(reports);
     }
 
     static OutboxReplay of(List<OutboxLine> lines, boolean damaged, Instant now) {
-        return new Fold().all(lines).reading(damaged, now);
+        return new Replayer().all(lines).result(damaged, now);
     }
 
-    /**
-     * Accumulates the outbox state line by line.
-     */
-    private static final class Fold {
-        private final Deque<StoredReport> kept = new ArrayDeque<>();
-        private boolean headed;
+    /** Accumulates the outbox state line by line. */
+    private static final class Replayer {
+        private final Deque<StoredReport> reports = new ArrayDeque<>();
+        private boolean hasHead;
         private long current;
         private long highest;
         private long highestLast;
         private long last;
         private Hlc hlc = Hlc.ZERO;
 
-        Fold all(List<OutboxLine> lines) {
+        Replayer all(List<OutboxLine> lines) {
             for (var line : lines) {
                 switch (line) {
                     case OutboxLine.Head head -> head(head);
@@ -53,30 +60,31 @@ record OutboxReplay(
         }
 
         private void head(OutboxLine.Head head) {
-            headed = true;
+            hasHead = true;
             current = head.epoch();
             hlc = hlc.max(head.hlc());
             number(head.epoch(), head.last());
         }
 
         private void entry(long epoch, StoredReport next) {
-            if (next.first() <= last && !kept.isEmpty()) {
+            if (next.first() <= last && !reports.isEmpty()) {
                 return; // Duplicate number; a corrupt head does not drop later lines.
             }
-            if ((headed || !kept.isEmpty()) && next.first() > last + 1) {
+            if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
                 var lost = new Gap(Gap.Why.DISK, next.first() - last - 1, before);
-                kept.add(
+                reports.add(
                         StoredReport.of(
                                 last + 1, new TimestampedReport(next.what().at(), before, lost)));
             }
-            kept.add(next);
+            reports.add(next);
             hlc = hlc.max(next.hlc());
             number(epoch, next.last());
         }
 
         /**
-         * Returns the timestamp just before the given one, so that a gap sorts after the reports that precede the lost ones.
+         * Returns the timestamp just before the given one, so that a gap sorts after the reports
+         * that precede the lost ones.
          */
         private static Hlc justBefore(Hlc hlc) {
             return hlc.count() > 0
@@ -93,24 +101,25 @@ record OutboxReplay(
         }
 
         private void acknowledged(long epoch, long upTo) {
-            if (epoch == current || !headed) {
+            if (epoch == current || !hasHead) {
                 number(epoch, upTo);
-                Outbox.drop(kept, upTo);
+                Outbox.drop(reports, upTo);
             }
         }
 
-        OutboxReplay reading(boolean damaged, Instant now) {
-            if (headed && !damaged) {
+        OutboxReplay result(boolean damaged, Instant now) {
+            if (hasHead && !damaged) {
                 return current > 0
-                        ? new OutboxReplay(current, 0, 0, last, hlc, new ArrayList<>(kept))
+                        ? new OutboxReplay(current, 0, 0, last, hlc, new ArrayList<>(reports))
                         : new OutboxReplay(
-                                0, highest, highestLast, last, hlc, new ArrayList<>(kept));
+                                0, highest, highestLast, last, hlc, new ArrayList<>(reports));
             }
             var clock = new HybridClock(hlc);
             var lost = new Gap(Gap.Why.DISK, 1, hlc);
-            kept.add(StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
+            reports.add(
+                    StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
             return new OutboxReplay(
-                    0, highest, highestLast, last + 1, clock.last(), new ArrayList<>(kept));
+                    0, highest, highestLast, last + 1, clock.last(), new ArrayList<>(reports));
         }
     }
 }

@@ -7,12 +7,15 @@ import java.time.Duration;
 
 /**
  * The size limits and retransmission settings of an outbox.
- * @param bytesMax the maximum size of the stored reports on the heap, and approximately on disk, in bytes
+ *
+ * @param bytesMax the maximum size of the stored reports on the heap, and approximately on disk, in
+ *     bytes
  * @param datagram the target maximum size of a batch in bytes, excluding its envelope
  * @param window the maximum number of unacknowledged batches
  * @param resendMin the initial acknowledgement timeout, which doubles after each timeout
  * @param resendMax the maximum acknowledgement timeout
- * @param tier the node's rate class; all nodes except connectors and cloud nodes limit themselves to a {@link JournalQuota}
+ * @param tier the node's rate class; all nodes except connectors and cloud nodes limit themselves
+ *     to a {@link JournalQuota}
  */
 public record OutboxSettings(
         long bytesMax,

@@ -12,35 +12,36 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a node's peer list into inventory reports that each fit into one datagram and together cover the whole range of subjects.
+ * Splits a node's peer list into inventory reports that each fit into one datagram and together
+ * cover the whole range of subjects.
  */
 final class PeerListChunker {
-    private static final int LETTERS_MAX = 900;
+    private static final int CHARS_MAX = 900;
 
     private PeerListChunker() {}
 
     static List<Report> of(SortedMap<Subject, ?> peers) {
-        var last = behind(null, peers);
+        var last = chunkAfter(null, peers);
         var all = new ArrayList<Report>(List.of(last));
         while (!last.open()) {
-            last = behind(last.peers().last(), peers);
+            last = chunkAfter(last.peers().last(), peers);
             all.add(last);
         }
         return all;
     }
 
-    static Inventory behind(@Nullable Subject after, SortedMap<Subject, ?> peers) {
-        var some = new TreeSet<Subject>();
-        int letters = 0;
+    static Inventory chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
+        var chunk = new TreeSet<Subject>();
+        int chars = 0;
         for (var peer : (after == null ? peers : peers.tailMap(after)).keySet()) {
-            letters += peer.toString().length();
-            if (some.size() == Inventory.PEERS_MAX || (!some.isEmpty() && letters > LETTERS_MAX)) {
-                return new Inventory(after, some, false);
+            chars += peer.toString().length();
+            if (chunk.size() == Inventory.PEERS_MAX || (!chunk.isEmpty() && chars > CHARS_MAX)) {
+                return new Inventory(after, chunk, false);
             }
             if (!peer.equals(after)) {
-                some.add(peer);
+                chunk.add(peer);
             }
         }
-        return new Inventory(after, some, true);
+        return new Inventory(after, chunk, true);
     }
 }

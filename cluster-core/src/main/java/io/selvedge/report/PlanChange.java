@@ -12,7 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Summarizes the difference between two plans for a report. It counts added and removed resources, and takes the cause from the first added resource or, if there is none, the first removed one.
+ * Summarizes the difference between two plans for a report. It counts added and removed resources,
+ * and takes the cause from the first added resource or, if there is none, the first removed one.
  */
 final class PlanChange {
     private int added;
@@ -23,7 +24,8 @@ final class PlanChange {
     private PlanChange() {}
 
     /**
-     * Returns the report for a plan change, or null if both plans have the same resources, regardless of their reasons.
+     * Returns the report for a plan change, or null if both plans have the same resources,
+     * regardless of their reasons.
      */
     static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
         var change = new PlanChange();

@@ -3,18 +3,22 @@
 package io.selvedge.report;
 
 /**
- * The authority's response to a node's report message, sent once the effect of the message is durable in the journal.
+ * The authority's response to a node's report message, sent once the effect of the message is
+ * durable in the journal.
  */
 public sealed interface Receipt {
     /**
      * Confirms that a new epoch is open for the node's reports.
-     * @param formerUpTo the last accepted sequence number of the previous epoch that the node named in its request
+     *
+     * @param formerUpTo the last accepted sequence number of the previous epoch that the node named
+     *     in its request
      * @param first whether no report from the node has ever been accepted
      */
     record Opened(long epoch, long formerUpTo, boolean first) implements Receipt {}
 
     /**
-     * A cumulative acknowledgement: all reports of the epoch up to this sequence number are in the journal.
+     * A cumulative acknowledgement: all reports of the epoch up to this sequence number are in the
+     * journal.
      */
     record Journaled(long epoch, long upTo) implements Receipt {}
 }

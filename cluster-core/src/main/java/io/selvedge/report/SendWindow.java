@@ -17,73 +17,75 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A sliding window of unacknowledged report batches. If no acknowledgement arrives in time, all batches are retransmitted and the timeout doubles. Sending is also rate-limited, so that the receiver never mistakes the batches for a flood. Times are milliseconds on a monotonic clock.
+ * A sliding window of unacknowledged report batches. If no acknowledgement arrives in time, all
+ * batches are retransmitted and the timeout doubles. Sending is also rate-limited, so that the
+ * receiver never mistakes the batches for a flood. Times are milliseconds on a monotonic clock.
  */
 final class SendWindow {
     private final OutboxSettings settings;
 
-    private final Deque<Flight> flights = new ArrayDeque<>();
-    private final Throttle pace;
-    private final JournalQuota share = JournalQuota.kept();
+    private final Deque<InFlightBatch> inFlight = new ArrayDeque<>();
+    private final Throttle rateLimiter;
+    private final JournalQuota quota = JournalQuota.forSender();
     private long sentUpTo;
-    private long patientUntil = Long.MIN_VALUE;
-    private int silences;
+    private long deadline = Long.MIN_VALUE;
+    private int consecutiveTimeouts;
 
-    /**
-     * An unacknowledged batch with its last sequence number.
-     */
-    private record Flight(Batch batch, long last) {}
+    /** An unacknowledged batch with its last sequence number. */
+    private record InFlightBatch(Batch batch, long last) {}
 
     SendWindow(OutboxSettings settings) {
         this.settings = settings;
         var peak =
-                settings.tier().isPaced() ? FloodLimits.PEAK_SEND : FloodLimits.AUTHORITY_PEAK_SEND;
-        this.pace = new Throttle(FloodLimits.REPORT_SEND, peak);
+                settings.tier().isRateLimited()
+                        ? FloodLimits.PEAK_SEND
+                        : FloodLimits.AUTHORITY_PEAK_SEND;
+        this.rateLimiter = new Throttle(FloodLimits.REPORT_SEND, peak);
     }
 
-    /**
-     * Returns the number of consecutive timeouts while waiting for a response.
-     */
-    int silences() {
-        return silences;
+    /** Returns the number of consecutive timeouts while waiting for a response. */
+    int consecutiveTimeouts() {
+        return consecutiveTimeouts;
     }
 
     /**
      * Clears the window and the timeout, because the reports are being renumbered for a new epoch.
      */
     void restart() {
-        recall();
-        silences = 0;
-        patientUntil = Long.MIN_VALUE;
+        clearInFlight();
+        consecutiveTimeouts = 0;
+        deadline = Long.MIN_VALUE;
     }
 
-    List<FromNode> ask(ReportMessage.Hello hello, long millis) {
-        if (millis < patientUntil) {
+    List<FromNode> requestEpoch(ReportMessage.Hello hello, long millis) {
+        if (millis < deadline) {
             return List.of();
         }
-        if (patientUntil != Long.MIN_VALUE) {
-            silences++;
+        if (deadline != Long.MIN_VALUE) {
+            consecutiveTimeouts++;
         }
-        patientUntil = millis + resendTimeout();
+        deadline = millis + resendTimeout();
         return List.of(hello);
     }
 
     /**
-     * Returns the batches to send now. Only reports up to the sequence number {@code written}, which are on disk, are included.
+     * Returns the batches to send now. Only reports up to the sequence number {@code written},
+     * which are on disk, are included.
      */
-    List<FromNode> batches(Collection<StoredReport> kept, long epoch, long written, long millis) {
-        if (!flights.isEmpty() && millis >= patientUntil) {
-            recall();
-            silences++;
+    List<FromNode> batches(
+            Collection<StoredReport> reports, long epoch, long written, long millis) {
+        if (!inFlight.isEmpty() && millis >= deadline) {
+            clearInFlight();
+            consecutiveTimeouts++;
         }
-        if (flights.isEmpty()) {
-            patientUntil = millis + resendTimeout();
+        if (inFlight.isEmpty()) {
+            deadline = millis + resendTimeout();
         }
         var now = Instant.ofEpochMilli(millis);
         var batches = new ArrayList<FromNode>();
-        var row = new ArrayList<StoredReport>();
+        var batchReports = new ArrayList<StoredReport>();
         int size = 0;
-        for (var each : kept) {
+        for (var each : reports) {
             if (!maySend(now) || each.last() > written) {
                 break;
             }
@@ -91,58 +93,61 @@ final class SendWindow {
                 continue;
             }
             int more = each.size() + ReportMessageCodec.REPORT_OVERHEAD;
-            if (!row.isEmpty() && size + more > room()) {
-                batches.add(batch(kept, epoch, row));
-                row.clear();
+            if (!batchReports.isEmpty() && size + more > batchCapacity()) {
+                batches.add(batch(reports, epoch, batchReports));
+                batchReports.clear();
                 size = 0;
             }
-            row.add(each);
+            batchReports.add(each);
             size += more;
         }
-        if (!row.isEmpty() && maySend(now)) {
-            batches.add(batch(kept, epoch, row));
+        if (!batchReports.isEmpty() && maySend(now)) {
+            batches.add(batch(reports, epoch, batchReports));
         }
         return batches;
     }
 
     void acknowledged(long upTo, long millis) {
-        flights.removeIf(flight -> flight.last() <= upTo);
-        silences = 0;
-        patientUntil = millis + resendTimeout();
+        inFlight.removeIf(sent -> sent.last() <= upTo);
+        consecutiveTimeouts = 0;
+        deadline = millis + resendTimeout();
     }
 
-    private Batch batch(Collection<StoredReport> kept, long epoch, List<StoredReport> row) {
-        sentUpTo = row.getLast().last();
+    private Batch batch(
+            Collection<StoredReport> reports, long epoch, List<StoredReport> batchReports) {
+        sentUpTo = batchReports.getLast().last();
         var batch =
                 new Batch(
                         epoch,
-                        kept.iterator().next().first(),
-                        row.getFirst().first(),
-                        row.stream().map(StoredReport::what).toList());
-        flights.add(new Flight(batch, sentUpTo));
-        pace.take();
-        share.spend(batch);
+                        reports.iterator().next().first(),
+                        batchReports.getFirst().first(),
+                        batchReports.stream().map(StoredReport::what).toList());
+        inFlight.add(new InFlightBatch(batch, sentUpTo));
+        rateLimiter.take();
+        quota.spend(batch);
         return batch;
     }
 
     private boolean maySend(Instant now) {
-        return flights.size() < settings.window()
-                && pace.left(now) > 0
-                && (settings.tier().isHub() || !share.isSpent(now));
+        return inFlight.size() < settings.window()
+                && rateLimiter.left(now) > 0
+                && (settings.tier().isConnectorOrAuthority() || !quota.isExhausted(now));
     }
 
-    private void recall() {
-        flights.forEach(flight -> share.refund(flight.batch()));
-        flights.clear();
+    private void clearInFlight() {
+        inFlight.forEach(sent -> quota.refund(sent.batch()));
+        inFlight.clear();
         sentUpTo = 0;
     }
 
-    private int room() {
+    private int batchCapacity() {
         return settings.datagram() - ReportMessageCodec.BATCH_OVERHEAD;
     }
 
     private long resendTimeout() {
         return Backoff.delayAfter(
-                settings.resendMin().toMillis(), silences, settings.resendMax().toMillis());
+                settings.resendMin().toMillis(),
+                consecutiveTimeouts,
+                settings.resendMax().toMillis());
     }
 }

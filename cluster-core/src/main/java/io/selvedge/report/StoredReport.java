@@ -10,22 +10,19 @@ import io.selvedge.wire.ReportCodec;
 
 /**
  * A report stored in an outbox.
+ *
  * @param first the report's first sequence number; a gap covers several numbers
  * @param size the encoded size in bytes, on disk and in a datagram
  */
 record StoredReport(long first, TimestampedReport what, int size) {
-    /**
-     * The approximate heap usage of a report in addition to its encoded size, in bytes.
-     */
+    /** The approximate heap usage of a report in addition to its encoded size, in bytes. */
     static final int OVERHEAD = 160;
 
     static StoredReport of(long first, TimestampedReport what) {
         return new StoredReport(first, what, ReportCodec.encode(what).size());
     }
 
-    /**
-     * Returns the last sequence number that the report covers.
-     */
+    /** Returns the last sequence number that the report covers. */
     long last() {
         return first + what.report().numbers() - 1;
     }
@@ -38,30 +35,24 @@ record StoredReport(long first, TimestampedReport what, int size) {
         return what.report() instanceof Gap;
     }
 
-    /**
-     * Returns a copy that starts at a different sequence number.
-     */
-    StoredReport at(long number) {
+    /** Returns a copy that starts at a different sequence number. */
+    StoredReport renumbered(long number) {
         return new StoredReport(number, what, size);
     }
 
-    /**
-     * Returns the gap that replaces this report when it is dropped.
-     */
-    StoredReport dropped() {
+    /** Returns the gap that replaces this report when it is dropped. */
+    StoredReport asGap() {
         return isGap() ? this : of(first, withReport(new Gap(Gap.Why.NO_ROOM, 1, what.hlc())));
     }
 
-    /**
-     * Merges this gap with the directly following gap.
-     */
-    StoredReport joined(StoredReport next) {
+    /** Merges this gap with the directly following gap. */
+    StoredReport mergedWith(StoredReport next) {
         var gap = (Gap) what.report();
         long numbers = gap.numbers() + next.what.report().numbers();
         return of(first, next.withReport(new Gap(gap.why(), numbers, gap.since())));
     }
 
-    boolean joins(StoredReport next) {
+    boolean canMergeWith(StoredReport next) {
         return what.report() instanceof Gap(var why, _, _)
                 && next.what.report() instanceof Gap(var other, _, _)
                 && why == other;
@@ -70,7 +61,7 @@ record StoredReport(long first, TimestampedReport what, int size) {
     /**
      * Returns the part of this gap after the given sequence number, which must be within the gap.
      */
-    StoredReport behind(long number) {
+    StoredReport remainderAfter(long number) {
         var gap = (Gap) what.report();
         return of(number + 1, withReport(new Gap(gap.why(), last() - number, gap.since())));
     }

@@ -17,58 +17,56 @@ import java.time.Duration;
 
 /**
  * Sends requests to a {@link LineServer}, using a new connection for each request. Thread-safe.
+ *
  * @param timeout the longest time to wait for each connect, write or read operation
  */
-public record LineClient(Path socket, Duration patience) {
-    /**
-     * The maximum size in bytes of a response that is buffered in memory.
-     */
-    public static final int ANSWER_MAX = 64 << 20;
+public record LineClient(Path socket, Duration timeout) {
+    /** The maximum size in bytes of a response that is buffered in memory. */
+    public static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-    private static final int CHUNK = 64 * 1024;
+    private static final int BUFFER_SIZE = 64 * 1024;
 
     /**
      * Sends a request line and returns the complete response.
+     *
      * @throws ConnectException if no server is listening on the socket
      */
-    public byte[] ask(String line) throws IOException {
-        var answer = new ByteArrayOutputStream();
-        ask(line, answer, ANSWER_MAX);
-        return answer.toByteArray();
+    public byte[] request(String line) throws IOException {
+        var response = new ByteArrayOutputStream();
+        request(line, response, MAX_RESPONSE_BYTES);
+        return response.toByteArray();
     }
 
-    /**
-     * Sends a request line and streams the response to the given output.
-     */
-    public void ask(String line, OutputStream answer) throws IOException {
-        ask(line, answer, Long.MAX_VALUE);
+    /** Sends a request line and streams the response to the given output. */
+    public void request(String line, OutputStream response) throws IOException {
+        request(line, response, Long.MAX_VALUE);
     }
 
-    private void ask(String line, OutputStream answer, long longest) throws IOException {
+    private void request(String line, OutputStream response, long maxBytes) throws IOException {
         try (var server =
-                new Connection(SocketChannel.open(StandardProtocolFamily.UNIX), patience)) {
+                new TimeoutConnection(SocketChannel.open(StandardProtocolFamily.UNIX), timeout)) {
             connect(server);
             server.write(StandardCharsets.UTF_8.encode(line.strip() + "\n"));
-            var buffer = ByteBuffer.allocate(CHUNK);
-            long left = longest;
+            var buffer = ByteBuffer.allocate(BUFFER_SIZE);
+            long left = maxBytes;
             while (server.read(buffer.clear()) >= 0) {
                 left -= buffer.position();
                 if (left < 0) {
                     throw new IOException(
                             "the response from %s exceeds %d bytes; request less data"
-                                    .formatted(socket, longest));
+                                    .formatted(socket, maxBytes));
                 }
-                answer.write(buffer.array(), 0, buffer.position());
+                response.write(buffer.array(), 0, buffer.position());
             }
         }
     }
 
-    private void connect(Connection server) throws IOException {
+    private void connect(TimeoutConnection server) throws IOException {
         try {
-            server.within(() -> server.channel().connect(UnixDomainSocketAddress.of(socket)));
-        } catch (SocketException nobody) {
-            var refused = new ConnectException(nobody.getMessage());
-            refused.initCause(nobody);
+            server.withTimeout(() -> server.channel().connect(UnixDomainSocketAddress.of(socket)));
+        } catch (SocketException cause) {
+            var refused = new ConnectException(cause.getMessage());
+            refused.initCause(cause);
             throw refused;
         }
     }

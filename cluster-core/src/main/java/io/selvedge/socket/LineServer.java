@@ -30,133 +30,132 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one-line requests on a Unix socket that only its owner can open, or on a loopback TCP port. The server reads one line, writes the response and closes the connection. For an HTTP request, it uses only the request line.
- * <p>A line that is too long or not UTF-8 gets the response {@code {"error": ...}}. Slow clients are disconnected, and clients beyond the concurrency limit wait. Thread-safe.
+ * Serves one-line requests on a Unix socket that only its owner can open, or on a loopback TCP
+ * port. The server reads one line, writes the response and closes the connection. For an HTTP
+ * request, it uses only the request line.
+ *
+ * <p>A line that is too long or not UTF-8 gets the response {@code {"error": ...}}. Slow clients
+ * are disconnected, and clients beyond the concurrency limit wait. Thread-safe.
  */
 public final class LineServer implements AutoCloseable {
-    /**
-     * The maximum length of a request line, in bytes.
-     */
+    /** The maximum length of a request line, in bytes. */
     public static final int LINE_MAX = 16 * 1024;
 
-    /**
-     * The maximum number of clients served concurrently.
-     */
+    /** The maximum number of clients served concurrently. */
     static final int CLIENTS_MAX = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(LineServer.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(10);
+    private static final long RETRY_DELAY_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ServerSocketChannel server;
     private final @Nullable Path path;
-    private final Duration patience;
-    private final Answers answers;
-    private final Semaphore places = new Semaphore(CLIENTS_MAX);
+    private final Duration timeout;
+    private final Handler handler;
+    private final Semaphore permits = new Semaphore(CLIENTS_MAX);
 
     private LineServer(
-            ServerSocketChannel server, @Nullable Path path, Duration patience, Answers answers) {
+            ServerSocketChannel server, @Nullable Path path, Duration timeout, Handler handler) {
         this.server = server;
         this.path = path;
-        this.patience = patience;
-        this.answers = answers;
+        this.timeout = timeout;
+        this.handler = handler;
     }
 
-    /**
-     * Handles a request line. Each call runs on a separate thread and may block.
-     */
+    /** Handles a request line. Each call runs on a separate thread and may block. */
     @FunctionalInterface
-    public interface Answers {
-        void answer(String line, OutputStream out) throws IOException;
+    public interface Handler {
+        void handle(String line, OutputStream out) throws IOException;
 
-        /**
-         * Creates a handler from a function that maps a request line to a text response.
-         */
-        static Answers of(Function<String, String> texts) {
-            return (line, out) -> out.write(texts.apply(line).getBytes(StandardCharsets.UTF_8));
+        /** Creates a handler from a function that maps a request line to a text response. */
+        static Handler of(Function<String, String> responder) {
+            return (line, out) -> out.write(responder.apply(line).getBytes(StandardCharsets.UTF_8));
         }
     }
 
     /**
-     * Returns the listening address. If port 0 was requested, it contains the port that was actually assigned.
+     * Returns the listening address. If port 0 was requested, it contains the port that was
+     * actually assigned.
      */
     public SocketAddress address() throws IOException {
         return server.getLocalAddress();
     }
 
-    /**
-     * Starts a server on a Unix socket, replacing any existing socket file.
-     */
-    public static LineServer open(Path path, Answers answers) throws IOException {
-        return open(path, PATIENCE, answers);
+    /** Starts a server on a Unix socket, replacing any existing socket file. */
+    public static LineServer open(Path path, Handler handler) throws IOException {
+        return open(path, CLIENT_TIMEOUT, handler);
     }
 
-    static LineServer open(Path path, Duration patience, Answers answers) throws IOException {
+    static LineServer open(Path path, Duration timeout, Handler handler) throws IOException {
         Files.deleteIfExists(path);
         var channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             channel.bind(UnixDomainSocketAddress.of(path));
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
-        } catch (SocketException refused) {
+        } catch (SocketException failure) {
             channel.close();
             throw new IOException(
-                    ("cannot listen on %s (%s); use an existing directory and a path" + " shorter than 90 bytes")
-                            .formatted(path, refused.getMessage()),
-                    refused);
-        } catch (IOException | UnsupportedOperationException refused) {
+                    ("cannot listen on %s (%s); use an existing directory and a path"
+                                    + " shorter than 90 bytes")
+                            .formatted(path, failure.getMessage()),
+                    failure);
+        } catch (IOException | UnsupportedOperationException failure) {
             channel.close();
-            throw refused;
+            throw failure;
         }
-        return serve(channel, path, patience, answers);
+        return serve(channel, path, timeout, handler);
     }
 
-    /**
-     * Starts a server on a TCP port of 127.0.0.1, which all users of the host can access.
-     */
-    public static LineServer open(int port, Answers answers) throws IOException {
+    /** Starts a server on a TCP port of 127.0.0.1, which all users of the host can access. */
+    public static LineServer open(int port, Handler handler) throws IOException {
         var channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
         try {
             channel.bind(new InetSocketAddress(Inet4Address.ofLiteral("127.0.0.1"), port));
-        } catch (IOException taken) {
+        } catch (IOException failure) {
             channel.close();
             throw new IOException(
-                    ("cannot listen on 127.0.0.1:%d (%s); choose a free port, or" + " stop the process that uses it (see 'ss -ltnp')")
-                            .formatted(port, taken.getMessage()),
-                    taken);
+                    ("cannot listen on 127.0.0.1:%d (%s); choose a free port, or"
+                                    + " stop the process that uses it (see 'ss -ltnp')")
+                            .formatted(port, failure.getMessage()),
+                    failure);
         }
-        return serve(channel, null, PATIENCE, answers);
+        return serve(channel, null, CLIENT_TIMEOUT, handler);
     }
 
     /**
      * Starts a thread that accepts clients on a bound channel. {@code path} is null for a TCP port.
      */
     static LineServer serve(
-            ServerSocketChannel channel, @Nullable Path path, Duration patience, Answers answers) {
-        var server = new LineServer(channel, path, patience, answers);
+            ServerSocketChannel channel, @Nullable Path path, Duration timeout, Handler handler) {
+        var server = new LineServer(channel, path, timeout, handler);
         var name = path == null ? "port" : path.getFileName();
         Thread.ofPlatform().daemon().name("lines " + name).start(server::serve);
         return server;
     }
 
     /**
-     * Accepts clients until the server is closed. Continues after errors such as running out of file descriptors or threads.
+     * Accepts clients until the server is closed. Continues after errors such as running out of
+     * file descriptors or threads.
      */
     private void serve() {
         while (server.isOpen()) {
-            places.acquireUninterruptibly();
+            permits.acquireUninterruptibly();
             try {
-                letIn(new Connection(server.accept(), patience));
+                startClientThread(new TimeoutConnection(server.accept(), timeout));
             } catch (ClosedChannelException closed) {
                 return;
-            } catch (IOException | RuntimeException | Error notNow) {
-                places.release();
-                LOG.atWarn().setCause(notNow).addKeyValue("socket", path).log("failed to accept a client, retrying");
-                LockSupport.parkNanos(PAUSE_NANOS);
+            } catch (IOException | RuntimeException | Error failure) {
+                permits.release();
+                LOG.atWarn()
+                        .setCause(failure)
+                        .addKeyValue("socket", path)
+                        .log("failed to accept a client, retrying");
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
             }
         }
     }
 
-    private void letIn(Connection client) throws IOException {
+    private void startClientThread(TimeoutConnection client) throws IOException {
         try {
             Thread.ofVirtual().name("line-client").start(() -> serve(client));
         } catch (RuntimeException | Error noThread) {
@@ -165,44 +164,48 @@ public final class LineServer implements AutoCloseable {
         }
     }
 
-    private void serve(Connection client) {
+    private void serve(TimeoutConnection client) {
         try (client) {
-            answer(client);
-        } catch (IOException gone) {
-            LOG.atDebug().setCause(gone).log("client disconnected or timed out");
-        } catch (RuntimeException | Error broken) {
-            LOG.atError().setCause(broken).addKeyValue("socket", path).log("failed to handle a request");
+            handle(client);
+        } catch (IOException disconnected) {
+            LOG.atDebug().setCause(disconnected).log("client disconnected or timed out");
+        } catch (RuntimeException | Error failure) {
+            LOG.atError()
+                    .setCause(failure)
+                    .addKeyValue("socket", path)
+                    .log("failed to handle a request");
         } finally {
-            places.release();
+            permits.release();
         }
     }
 
-    private void answer(Connection client) throws IOException {
-        var bytes = client.within(() -> line(client.channel()));
+    private void handle(TimeoutConnection client) throws IOException {
+        var bytes = client.withTimeout(() -> line(client.channel()));
         if (bytes.length > LINE_MAX) {
-            refuse(client, "the request line exceeds %d bytes; shorten the request".formatted(LINE_MAX));
+            reject(
+                    client,
+                    "the request line exceeds %d bytes; shorten the request".formatted(LINE_MAX));
             return;
         }
         String line;
         try {
             line = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         } catch (CharacterCodingException notText) {
-            refuse(client, "the request line is not valid UTF-8");
+            reject(client, "the request line is not valid UTF-8");
             return;
         }
-        answers.answer(line.strip(), client.output());
+        handler.handle(line.strip(), client.output());
     }
 
-    /**
-     * Reads up to the end of the line, or until the length limit is exceeded.
-     */
+    /** Reads up to the end of the line, or until the length limit is exceeded. */
     private static byte[] line(SocketChannel channel) throws IOException {
         var line = new ByteArrayOutputStream();
         var buffer = ByteBuffer.allocate(1024);
         while (line.size() <= LINE_MAX) {
             if (channel.read(buffer.clear()) < 0) {
                 if (line.size() == 0) {
-                    throw new EOFException("the client closed the connection without sending a request");
+                    throw new EOFException(
+                            "the client closed the connection without sending a request");
                 }
                 return line.toByteArray();
             }
@@ -210,7 +213,7 @@ public final class LineServer implements AutoCloseable {
                 byte next = buffer.get();
                 if (next == '\n') {
                     if (isHttp(line.toString(StandardCharsets.ISO_8859_1).stripTrailing())) {
-                        skipHead(channel, buffer);
+                        skipHeaders(channel, buffer);
                     }
                     return line.toByteArray();
                 }
@@ -225,9 +228,10 @@ public final class LineServer implements AutoCloseable {
     }
 
     /**
-     * Discards the HTTP headers up to the empty line. Closing a connection with unread data would reset it, and the client could lose the response.
+     * Discards the HTTP headers up to the empty line. Closing a connection with unread data would
+     * reset it, and the client could lose the response.
      */
-    private static void skipHead(SocketChannel channel, ByteBuffer buffer) throws IOException {
+    private static void skipHeaders(SocketChannel channel, ByteBuffer buffer) throws IOException {
         boolean empty = true;
         for (int left = LINE_MAX; left > 0; left--) {
             if (!buffer.hasRemaining()) {
@@ -244,7 +248,7 @@ public final class LineServer implements AutoCloseable {
         }
     }
 
-    private static void refuse(Connection client, String problem) throws IOException {
+    private static void reject(TimeoutConnection client, String problem) throws IOException {
         client.write(StandardCharsets.UTF_8.encode("{\"error\":\"" + problem + "\"}"));
     }
 
@@ -255,8 +259,10 @@ public final class LineServer implements AutoCloseable {
             if (path != null) {
                 Files.deleteIfExists(path);
             }
-        } catch (IOException left) {
-            LOG.atDebug().setCause(left).log("failed to clean up the socket; the next server will replace it");
+        } catch (IOException failure) {
+            LOG.atDebug()
+                    .setCause(failure)
+                    .log("failed to clean up the socket; the next server will replace it");
         }
     }
 }

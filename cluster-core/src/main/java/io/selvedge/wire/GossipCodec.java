@@ -23,31 +23,29 @@ import io.selvedge.wire.proto.SummaryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes gossip messages and their datagrams. The records in a push message stay encoded.
+ * Encodes and decodes gossip messages and their datagrams. The records in a push message stay
+ * encoded.
  */
 public final class GossipCodec {
     private GossipCodec() {}
 
-    /**
-     * The fields of a parsed datagram whose signature is not yet verified.
-     */
+    /** The fields of a parsed datagram whose signature is not yet verified. */
     public record Datagram(RecordKey sender, Bytes signature, Bytes body) {}
 
     public static Bytes encode(GossipMessage message) {
         return Bytes.of(proto(message).toByteArray());
     }
 
-    /**
-     * Returns the encoded size of a message in bytes, without encoding it.
-     */
+    /** Returns the encoded size of a message in bytes, without encoding it. */
     public static int size(GossipMessage message) {
         return GossipSize.of(message);
     }
 
     /**
-     * Returns whether an encoded message appears to be a summary, based on the protobuf tag in its first byte.
+     * Returns whether an encoded message appears to be a summary, based on the protobuf tag in its
+     * first byte.
      */
-    public static boolean seemsSummary(Bytes message) {
+    public static boolean looksLikeSummary(Bytes message) {
         return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
     }
 
@@ -70,8 +68,7 @@ public final class GossipCodec {
                                         .toList());
                 case PULL -> pull(proto.getPull());
                 case DETOUR -> new GossipMessage.Detour();
-                case MESSAGE_NOT_SET ->
-                        throw new MalformedRecord("gossip", "unknown message type");
+                case MESSAGE_NOT_SET -> throw new MalformedRecord("gossip", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecord("gossip", String.valueOf(notProtobuf.getMessage()));
@@ -230,13 +227,13 @@ public final class GossipCodec {
                         .setScope(listing.scope().toString())
                         .setAfter(bound(listing.after()))
                         .setUpTo(bound(listing.upTo()));
-        for (var held : listing.held()) {
+        for (var listed : listing.records()) {
             proto.addHeld(
                     HeldProto.newBuilder()
-                            .setSlot(WireFields.string(held.slot()))
-                            .setEpoch(held.version().epoch())
-                            .setSequence(held.version().sequence())
-                            .setHash(WireFields.string(held.hash())));
+                            .setSlot(WireFields.string(listed.slot()))
+                            .setEpoch(listed.version().epoch())
+                            .setSequence(listed.version().sequence())
+                            .setHash(WireFields.string(listed.hash())));
         }
         return proto.build();
     }
@@ -246,11 +243,12 @@ public final class GossipCodec {
                 WireFields.scope("listing.scope", proto.getScope()),
                 bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
                 bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
-                WireFields.list("listing.held", proto.getHeldList(), GossipCodec::held));
+                WireFields.list("listing.held", proto.getHeldList(), GossipCodec::listed));
     }
 
-    private static GossipMessage.Held held(String field, HeldProto proto) throws MalformedRecord {
-        return new GossipMessage.Held(
+    private static GossipMessage.ListedRecord listed(String field, HeldProto proto)
+            throws MalformedRecord {
+        return new GossipMessage.ListedRecord(
                 hash(field + ".slot", proto.getSlot()),
                 new Version(
                         WireFields.count(field + ".epoch", proto.getEpoch()),
@@ -270,7 +268,8 @@ public final class GossipCodec {
 
     private static Bytes packed(String field, ByteString value) throws MalformedRecord {
         if (value.size() % GossipMessage.SHORT_SIZE != 0) {
-            throw new MalformedRecord(field, "has an invalid length of %d bytes".formatted(value.size()));
+            throw new MalformedRecord(
+                    field, "has an invalid length of %d bytes".formatted(value.size()));
         }
         return WireFields.bytes(value);
     }

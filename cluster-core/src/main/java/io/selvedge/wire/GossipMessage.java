@@ -9,34 +9,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gossip message between two nodes, sent in one datagram. A range excludes {@code after} and includes {@code upTo}, and a null bound is unbounded. Each message states its own range, so it remains usable if other datagrams are lost.
+ * A gossip message between two nodes, sent in one datagram. A range excludes {@code after} and
+ * includes {@code upTo}, and a null bound is unbounded. Each message states its own range, so it
+ * remains usable if other datagrams are lost.
  */
 public sealed interface GossipMessage {
-    /**
-     * The size in bytes of slot hashes, of body hashes in listings, and of record digests.
-     */
+    /** The size in bytes of slot hashes, of body hashes in listings, and of record digests. */
     int HASH_SIZE = 16;
 
-    /**
-     * The size in bytes of scope hashes, of digests of scope sets, and of bucket digests.
-     */
+    /** The size in bytes of scope hashes, of digests of scope sets, and of bucket digests. */
     int SHORT_SIZE = 8;
 
     /**
-     * Starts a comparison with a compact summary of the sender's records. Also shows that the sender is alive.
+     * Starts a comparison with a compact summary of the sender's records. Also shows that the
+     * sender is alive.
+     *
      * @param interests the digest of the set of scopes that the sender replicates
-     * @param known the digest of the set of scopes that the receiver has announced to the sender; empty if it has announced none
+     * @param known the digest of the set of scopes that the receiver has announced to the sender;
+     *     empty if it has announced none
      * @param digest the digest of the sender's records in all scopes that both nodes replicate
      */
     record Summary(Bytes interests, Bytes known, Bytes digest) implements GossipMessage {}
 
-    /**
-     * Confirms that the digest in a received summary matches the sender's own digest.
-     */
+    /** Confirms that the digest in a received summary matches the sender's own digest. */
     record Agreed(Bytes digest) implements GossipMessage {}
 
     /**
      * Announces the scopes that the sender replicates within a range of scope hashes.
+     *
      * @param all whether the sender replicates every scope, in which case the range is ignored
      * @param whole the digest of all the sender's scopes, regardless of the range
      * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
@@ -47,21 +47,24 @@ public sealed interface GossipMessage {
             implements GossipMessage {}
 
     /**
-     * Digests of the sender's records, grouped into buckets by leading hash bits. With a scope, the buckets contain the slots of that scope. Without a scope, they contain the scopes that both nodes replicate.
+     * Digests of the sender's records, grouped into buckets by leading hash bits. With a scope, the
+     * buckets contain the slots of that scope. Without a scope, they contain the scopes that both
+     * nodes replicate.
+     *
      * @param bits the number of hash bits; there are 2^bits buckets
      * @param first the index of the bucket that the first digest belongs to
      * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
      */
     record Buckets(@Nullable Scope scope, int bits, int first, Bytes digests)
             implements GossipMessage {
-        /**
-         * The maximum number of hash bits that select a bucket.
-         */
+        /** The maximum number of hash bits that select a bucket. */
         public static final int BITS_MAX = 10;
     }
 
     /**
-     * Lists the digests of the sender's non-empty scopes that both nodes replicate, within a range of scope hashes.
+     * Lists the digests of the sender's non-empty scopes that both nodes replicate, within a range
+     * of scope hashes.
+     *
      * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
      */
     record Digests(@Nullable Bytes after, @Nullable Bytes upTo, List<ScopeDigest> scopes)
@@ -71,38 +74,32 @@ public sealed interface GossipMessage {
         }
     }
 
-    /**
-     * The digest of all stored records in one scope. Equal digests imply equal records.
-     */
+    /** The digest of all stored records in one scope. Equal digests imply equal records. */
     record ScopeDigest(Scope scope, Bytes digest) {}
 
-    /**
-     * Lists all of the sender's records in one scope within a range of slot hashes.
-     */
-    record Listing(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<Held> held)
+    /** Lists all of the sender's records in one scope within a range of slot hashes. */
+    record Listing(
+            Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<ListedRecord> records)
             implements GossipMessage {
         public Listing {
-            held = List.copyOf(held);
+            records = List.copyOf(records);
         }
     }
 
     /**
-     * One record in a listing. A slot with two conflicting records of the same version is listed twice.
+     * One record in a listing. A slot with two conflicting records of the same version is listed
+     * twice.
      */
-    record Held(Bytes slot, Version version, Bytes hash) {}
+    record ListedRecord(Bytes slot, Version version, Bytes hash) {}
 
-    /**
-     * Transfers records, each in the encoding that {@link RecordCodec#parse} reads.
-     */
+    /** Transfers records, each in the encoding that {@link RecordCodec#parse} reads. */
     record Push(List<Bytes> records) implements GossipMessage {
         public Push {
             records = List.copyOf(records);
         }
     }
 
-    /**
-     * Requests the receiver's records for the given slots of one scope.
-     */
+    /** Requests the receiver's records for the given slots of one scope. */
     record Pull(Scope scope, List<Bytes> slots) implements GossipMessage {
         public Pull {
             slots = List.copyOf(slots);
@@ -110,7 +107,8 @@ public sealed interface GossipMessage {
     }
 
     /**
-     * Notifies the receiver that the sender has stopped using their direct path, because the receiver may not have detected the failure yet.
+     * Notifies the receiver that the sender has stopped using their direct path, because the
+     * receiver may not have detected the failure yet.
      */
     record Detour() implements GossipMessage {}
 }

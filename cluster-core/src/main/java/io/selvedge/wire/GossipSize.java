@@ -11,7 +11,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the encoded size of a gossip message without encoding it, because every message is charged to a send budget.
+ * Computes the encoded size of a gossip message without encoding it, because every message is
+ * charged to a send budget.
  */
 final class GossipSize {
     private static final int TAG = 1;
@@ -39,11 +40,11 @@ final class GossipSize {
                             scope(scope) + number(bits) + number(first) + bytes(digests);
                     case GossipMessage.Digests(var after, var upTo, var scopes) ->
                             bytes(after) + bytes(upTo) + sum(scopes, each -> nested(digest(each)));
-                    case GossipMessage.Listing(var scope, var after, var upTo, var held) ->
+                    case GossipMessage.Listing(var scope, var after, var upTo, var listed) ->
                             scope(scope)
                                     + bytes(after)
                                     + bytes(upTo)
-                                    + sum(held, each -> nested(held(each)));
+                                    + sum(listed, each -> nested(listed(each)));
                     case GossipMessage.Push(var records) ->
                             sum(records, record -> nested(record.size()));
                     case GossipMessage.Detour _ -> 0;
@@ -56,12 +57,12 @@ final class GossipSize {
         return scope(each.scope()) + bytes(each.digest());
     }
 
-    private static int held(GossipMessage.Held held) {
-        var version = held.version();
-        return bytes(held.slot())
+    private static int listed(GossipMessage.ListedRecord listed) {
+        var version = listed.version();
+        return bytes(listed.slot())
                 + number(version.epoch())
                 + number(version.sequence())
-                + bytes(held.hash());
+                + bytes(listed.hash());
     }
 
     private static <T> int sum(List<T> items, ToIntFunction<T> size) {
@@ -76,9 +77,7 @@ final class GossipSize {
         return scope == null ? 0 : nested(scope.toString().getBytes(StandardCharsets.UTF_8).length);
     }
 
-    /**
-     * Returns the encoded size of a bytes field, which protobuf omits if it is empty.
-     */
+    /** Returns the encoded size of a bytes field, which protobuf omits if it is empty. */
     private static int bytes(@Nullable Bytes value) {
         return value == null || value.size() == 0 ? 0 : nested(value.size());
     }

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-/**
- * Thrown when received bytes are not a valid record or message. Identifies the invalid field.
- */
+/** Thrown when received bytes are not a valid record or message. Identifies the invalid field. */
 public final class MalformedRecord extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -15,9 +13,7 @@ public final class MalformedRecord extends Exception {
         this.field = field;
     }
 
-    /**
-     * Returns the path of the invalid field, for example {@code endpoint.port}.
-     */
+    /** Returns the path of the invalid field, for example {@code endpoint.port}. */
     public String field() {
         return field;
     }

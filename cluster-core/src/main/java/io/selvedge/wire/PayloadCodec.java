@@ -42,13 +42,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes record payloads, validating each field.
- */
+/** Encodes and decodes record payloads, validating each field. */
 final class PayloadCodec {
-    /**
-     * The datagram size that every IPv4 host must accept (RFC 791).
-     */
+    /** The datagram size that every IPv4 host must accept (RFC 791). */
     private static final int MTU_MIN = 576;
 
     private PayloadCodec() {}
@@ -66,8 +62,8 @@ final class PayloadCodec {
                     case Payload.Roster roster -> TrustCodec.roster(roster);
                     case ServiceSpec service -> ServiceCodec.service(service);
                     case LocalPods pods -> ServiceCodec.pods(pods);
-                    case PeerLatencies links -> ServiceCodec.links(links);
-                    case ActiveConnectors held -> held(held);
+                    case PeerLatencies latencies -> ServiceCodec.latencies(latencies);
+                    case ActiveConnectors activeConnectors -> activeConnectors(activeConnectors);
                     case NatMapping mapping -> mapping(mapping);
                 };
         return Bytes.of(proto.toByteArray());
@@ -86,8 +82,8 @@ final class PayloadCodec {
             case 8 -> TrustCodec.roster(RosterProto.parseFrom(bytes));
             case 9 -> ServiceCodec.service(ServiceSpecProto.parseFrom(bytes));
             case 10 -> ServiceCodec.pods(LocalPodsProto.parseFrom(bytes));
-            case 11 -> ServiceCodec.links(LinksProto.parseFrom(bytes));
-            case 12 -> held(HeldConnectorsProto.parseFrom(bytes));
+            case 11 -> ServiceCodec.latencies(LinksProto.parseFrom(bytes));
+            case 12 -> activeConnectors(HeldConnectorsProto.parseFrom(bytes));
             case 13 -> mapping(MappingProto.parseFrom(bytes));
             default -> null;
         };
@@ -244,7 +240,8 @@ final class PayloadCodec {
     }
 
     /**
-     * Decodes the roles of a node. Roles from newer versions are ignored, so that the known roles still apply.
+     * Decodes the roles of a node. Roles from newer versions are ignored, so that the known roles
+     * still apply.
      */
     private static SortedSet<Role> roles(List<String> names) {
         var roles = new TreeSet<Role>();
@@ -303,13 +300,14 @@ final class PayloadCodec {
                 proto.getBehindNat());
     }
 
-    private static HeldConnectorsProto held(ActiveConnectors held) {
+    private static HeldConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
         return HeldConnectorsProto.newBuilder()
-                .addAllConnectors(held.connectors().stream().map(Subject::toString).toList())
+                .addAllConnectors(
+                        activeConnectors.connectors().stream().map(Subject::toString).toList())
                 .build();
     }
 
-    private static Payload held(HeldConnectorsProto proto) throws MalformedRecord {
+    private static Payload activeConnectors(HeldConnectorsProto proto) throws MalformedRecord {
         var connectors =
                 WireFields.list("held.connectors", proto.getConnectorsList(), WireFields::subject);
         return WireFields.checked("held.connectors", () -> new ActiveConnectors(connectors));

@@ -15,30 +15,27 @@ import io.selvedge.wire.proto.SignedRecordProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes signed records. Parsing validates the size, header and structure, but not the signature. Unknown types and unknown fields in the body are preserved, because the body is forwarded byte for byte. Unknown fields outside the signed body are dropped.
+ * Encodes and decodes signed records. Parsing validates the size, header and structure, but not the
+ * signature. Unknown types and unknown fields in the body are preserved, because the body is
+ * forwarded byte for byte. Unknown fields outside the signed body are dropped.
  */
 public final class RecordCodec {
-    /**
-     * The maximum size of a record in bytes, including its signature and framing.
-     */
+    /** The maximum size of a record in bytes, including its signature and framing. */
     public static final int RECORD_SIZE_MAX = 16 * 1024;
 
-    /**
-     * The size of an Ed25519 signature in bytes (RFC 8032).
-     */
+    /** The size of an Ed25519 signature in bytes (RFC 8032). */
     public static final int SIGNATURE_SIZE = 64;
 
     private RecordCodec() {}
 
     /**
      * The fields of a parsed record.
+     *
      * @param body the signed bytes, exactly as they were received
      */
     public record Parts(Header header, Bytes payload, Bytes body, Bytes signature) {}
 
-    /**
-     * Encodes a header and payload as the record body, which is the input to the signature.
-     */
+    /** Encodes a header and payload as the record body, which is the input to the signature. */
     public static Bytes body(Header header, Bytes payload) {
         var head =
                 HeaderProto.newBuilder()
@@ -69,7 +66,8 @@ public final class RecordCodec {
     public static Parts parse(Bytes record) throws MalformedRecord {
         if (record.size() > RECORD_SIZE_MAX) {
             throw new MalformedRecord(
-                    "record", "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
+                    "record",
+                    "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
         }
         try {
             var signed = SignedRecordProto.parseFrom(record.toArray());
@@ -89,9 +87,7 @@ public final class RecordCodec {
         return PayloadCodec.encode(payload);
     }
 
-    /**
-     * Decodes a payload. Returns null if the record type is unknown to this version.
-     */
+    /** Decodes a payload. Returns null if the record type is unknown to this version. */
     public static @Nullable Payload payload(RecordType type, Bytes payload) throws MalformedRecord {
         try {
             return PayloadCodec.decode(type, payload.toArray());
@@ -101,7 +97,8 @@ public final class RecordCodec {
     }
 
     /**
-     * Decodes the payload inside a record body. Returns null if the record type is unknown to this version.
+     * Decodes the payload inside a record body. Returns null if the record type is unknown to this
+     * version.
      */
     public static @Nullable Payload payloadOf(RecordType type, Bytes body) throws MalformedRecord {
         try {

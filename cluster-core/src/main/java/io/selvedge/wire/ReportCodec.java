@@ -23,14 +23,12 @@ import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
 
-/**
- * Encodes and decodes reports in the format used on disk and on the wire.
- */
+/** Encodes and decodes reports in the format used on disk and on the wire. */
 public final class ReportCodec {
     // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
     private static final List<Report.Stage> STAGES = List.of(Report.Stage.values());
-    private static final List<Report.Way> WAYS = List.of(Report.Way.values());
-    private static final List<Report.Gap.Why> WHYS = List.of(Report.Gap.Why.values());
+    private static final List<Report.Way> PATHS = List.of(Report.Way.values());
+    private static final List<Report.Gap.Why> GAP_REASONS = List.of(Report.Gap.Why.values());
 
     private ReportCodec() {}
 
@@ -42,7 +40,8 @@ public final class ReportCodec {
     }
 
     /**
-     * Decodes a report. A type unknown to this version becomes {@link Report.Unknown}, which is forwarded unchanged.
+     * Decodes a report. A type unknown to this version becomes {@link Report.Unknown}, which is
+     * forwarded unchanged.
      */
     public static TimestampedReport decode(Bytes bytes) throws MalformedRecord {
         try {
@@ -70,12 +69,12 @@ public final class ReportCodec {
                                     .setAdded(added)
                                     .setRemoved(removed)
                                     .setCause(cause(cause)));
-            case Report.Tunnel(var peer, var stage, var way, var cause) ->
+            case Report.Tunnel(var peer, var stage, var path, var cause) ->
                     proto.setTunnel(
                             TunnelProto.newBuilder()
                                     .setPeer(peer.toString())
                                     .setStage(STAGES.indexOf(stage) + 1)
-                                    .setWay(WAYS.indexOf(way) + 1)
+                                    .setWay(PATHS.indexOf(path) + 1)
                                     .setCause(cause(cause)));
             case Report.Inventory(var after, var peers, boolean open) ->
                     proto.setInventory(
@@ -95,19 +94,20 @@ public final class ReportCodec {
                                     .setDriver(driver)
                                     .setOperations(operations)
                                     .setCause(cause(cause)));
-            case Report.Fault(var part, boolean mended, var cause) ->
+            case Report.Fault(var part, boolean resolved, var cause) ->
                     proto.setFault(
                             FaultProto.newBuilder()
                                     .setPart(part)
-                                    .setMended(mended)
+                                    .setMended(resolved)
                                     .setCause(cause(cause)));
-            case Report.Gap(var why, long numbers, var since) ->
+            case Report.Gap(var reason, long numbers, var since) ->
                     proto.setGap(
                             GapProto.newBuilder()
-                                    .setWhy(WHYS.indexOf(why) + 1)
+                                    .setWhy(GAP_REASONS.indexOf(reason) + 1)
                                     .setNumbers(numbers)
                                     .setSince(hlc(since)));
-            case Report.Unknown _ -> throw new AssertionError("unknown reports are already encoded");
+            case Report.Unknown _ ->
+                    throw new AssertionError("unknown reports are already encoded");
         }
         return proto.build();
     }
@@ -134,18 +134,19 @@ public final class ReportCodec {
     }
 
     /**
-     * Decodes a tunnel report. A stage or path from a newer version yields {@link Report.Unknown}, so that it is not mistaken for a known value.
+     * Decodes a tunnel report. A stage or path from a newer version yields {@link Report.Unknown},
+     * so that it is not mistaken for a known value.
      */
     private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecord {
         boolean known =
                 WireFields.number("stage", proto.getStage(), 1, Integer.MAX_VALUE) <= STAGES.size()
                         && WireFields.number("way", proto.getWay(), 1, Integer.MAX_VALUE)
-                                <= WAYS.size();
+                                <= PATHS.size();
         return known
                 ? new Report.Tunnel(
                         WireFields.subject("peer", proto.getPeer()),
                         STAGES.get(proto.getStage() - 1),
-                        WAYS.get(proto.getWay() - 1),
+                        PATHS.get(proto.getWay() - 1),
                         cause(proto.getCause()))
                 : new Report.Unknown(raw);
     }
@@ -179,10 +180,11 @@ public final class ReportCodec {
     }
 
     private static Report gap(GapProto proto) throws MalformedRecord {
-        int why = WireFields.number("gap.why", proto.getWhy(), 1, WHYS.size());
+        int reason = WireFields.number("gap.why", proto.getWhy(), 1, GAP_REASONS.size());
         var since = hlc("gap.since", proto.getSince());
         return WireFields.checked(
-                "gap", () -> new Report.Gap(WHYS.get(why - 1), proto.getNumbers(), since));
+                "gap",
+                () -> new Report.Gap(GAP_REASONS.get(reason - 1), proto.getNumbers(), since));
     }
 
     private static CauseProto cause(Cause cause) {

@@ -8,38 +8,33 @@ import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
 /**
- * A message of the protocol that delivers reports from a node to a gateway in the cloud. Each datagram contains one message.
+ * A message of the protocol that delivers reports from a node to a gateway in the cloud. Each
+ * datagram contains one message.
  */
 public sealed interface ReportMessage {
-    /**
-     * A message from a reporting node to a gateway.
-     */
+    /** A message from a reporting node to a gateway. */
     sealed interface FromNode extends ReportMessage {}
 
-    /**
-     * A message from a gateway to a reporting node.
-     */
+    /** A message from a gateway to a reporting node. */
     sealed interface FromGateway extends ReportMessage {
-        /**
-         * Returns the record key of the node that the message is addressed to.
-         */
+        /** Returns the record key of the node that the message is addressed to. */
         RecordKey node();
 
-        /**
-         * Returns the current time of the gateway's hybrid logical clock.
-         */
+        /** Returns the current time of the gateway's hybrid logical clock. */
         Hlc now();
     }
 
     /**
      * Requests a new epoch in which no report sequence number has been used yet.
+     *
      * @param nonce identifies this request; the reply repeats it
      * @param previousEpoch the epoch of the reports on the node's disk; 0 if there are none
      */
-    record Hello(long nonce, long former) implements FromNode {}
+    record Hello(long nonce, long previousEpoch) implements FromNode {}
 
     /**
      * A batch of consecutive reports from one epoch.
+     *
      * @param base the lowest sequence number that the node still stores
      * @param first the sequence number of the first report in the batch
      */
@@ -48,21 +43,27 @@ public sealed interface ReportMessage {
         public Batch {
             reports = List.copyOf(reports);
             if (epoch < 1 || base < 1 || first < base || reports.isEmpty()) {
-                throw new IllegalArgumentException("a batch must be non-empty, with epoch >= 1 and first >= base >= 1");
+                throw new IllegalArgumentException(
+                        "a batch must be non-empty, with epoch >= 1 and first >= base >= 1");
             }
         }
     }
 
     /**
-     * Replies to a {@link Hello} with the new epoch. Only reports from this epoch are accepted from now on.
-     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was none
+     * Replies to a {@link Hello} with the new epoch. Only reports from this epoch are accepted from
+     * now on.
+     *
+     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was
+     *     none
      * @param first whether no report has ever been accepted from this node
      */
-    record Welcome(RecordKey node, long nonce, long epoch, long formerUpTo, boolean first, Hlc now)
+    record Welcome(
+            RecordKey node, long nonce, long epoch, long previousUpTo, boolean first, Hlc now)
             implements FromGateway {}
 
     /**
-     * Acknowledges that all reports of the epoch up to {@code upTo} are journaled, so that the node can delete them.
+     * Acknowledges that all reports of the epoch up to {@code upTo} are journaled, so that the node
+     * can delete them.
      */
     record Ack(RecordKey node, long epoch, long upTo, Hlc now) implements FromGateway {}
 }

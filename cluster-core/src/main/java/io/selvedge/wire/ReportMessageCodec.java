@@ -13,12 +13,11 @@ import io.selvedge.wire.proto.HelloProto;
 import io.selvedge.wire.proto.ReportMessageProto;
 import io.selvedge.wire.proto.WelcomeProto;
 
-/**
- * Encodes and decodes the report messages that nodes and gateways exchange.
- */
+/** Encodes and decodes the report messages that nodes and gateways exchange. */
 public final class ReportMessageCodec {
     /**
-     * The maximum framing overhead of a batch in bytes. The next constant is the additional overhead per report.
+     * The maximum framing overhead of a batch in bytes. The next constant is the additional
+     * overhead per report.
      */
     public static final int BATCH_OVERHEAD = 40;
 
@@ -38,8 +37,7 @@ public final class ReportMessageCodec {
                 case BATCH -> batch(proto.getBatch());
                 case WELCOME -> welcome(proto.getWelcome());
                 case ACK -> ack(proto.getAck());
-                case MESSAGE_NOT_SET ->
-                        throw new MalformedRecord("report", "unknown message type");
+                case MESSAGE_NOT_SET -> throw new MalformedRecord("report", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecord("report", String.valueOf(notProtobuf.getMessage()));
@@ -49,8 +47,9 @@ public final class ReportMessageCodec {
     private static ReportMessageProto proto(ReportMessage message) {
         var proto = ReportMessageProto.newBuilder();
         switch (message) {
-            case ReportMessage.Hello(long nonce, long former) ->
-                    proto.setHello(HelloProto.newBuilder().setNonce(nonce).setFormer(former));
+            case ReportMessage.Hello(long nonce, long previousEpoch) ->
+                    proto.setHello(
+                            HelloProto.newBuilder().setNonce(nonce).setFormer(previousEpoch));
             case ReportMessage.Batch(long epoch, long base, long first, var reports) -> {
                 var batch = BatchProto.newBuilder().setEpoch(epoch).setBase(base).setFirst(first);
                 reports.forEach(
@@ -63,7 +62,7 @@ public final class ReportMessageCodec {
                                     .setNode(WireFields.string(welcome.node().bytes()))
                                     .setNonce(welcome.nonce())
                                     .setEpoch(welcome.epoch())
-                                    .setFormerUpTo(welcome.formerUpTo())
+                                    .setFormerUpTo(welcome.previousUpTo())
                                     .setFirst(welcome.first())
                                     .setNow(ReportCodec.hlc(welcome.now())));
             case ReportMessage.Ack(var node, long epoch, long upTo, var now) ->

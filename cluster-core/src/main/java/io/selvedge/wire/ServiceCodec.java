@@ -28,15 +28,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * Encodes and decodes the record payloads for services, local pods and peer latencies.
- */
+/** Encodes and decodes the record payloads for services, local pods and peer latencies. */
 final class ServiceCodec {
     private static final int PORT_MAX = 0xffff;
 
-    /**
-     * The pod conditions, indexed by their numbers on the wire.
-     */
+    /** The pod conditions, indexed by their numbers on the wire. */
     private static final List<Condition> CONDITIONS =
             List.of(Condition.READY, Condition.DRAINING, Condition.UNREADY);
 
@@ -172,7 +168,7 @@ final class ServiceCodec {
                         ? null
                         : WireFields.address("service.pods.address", proto.getAddress()),
                 new Traits(
-                        numbered(CONDITIONS, proto.getCondition(), Condition.UNREADY),
+                        byNumber(CONDITIONS, proto.getCondition(), Condition.UNREADY),
                         WireFields.text("service.pods.zone", proto.getZone()),
                         WireFields.text("service.pods.hostname", proto.getHostname()),
                         WireFields.list(
@@ -213,20 +209,23 @@ final class ServiceCodec {
                 WireFields.name("pods.service", proto.getService()),
                 WireFields.name("pods.pod", proto.getPod()),
                 WireFields.address("pods.address", proto.getAddress()),
-                numbered(CLAIMS, proto.getClaim(), Claim.RUNNING),
+                byNumber(CLAIMS, proto.getClaim(), Claim.RUNNING),
                 new Version(
                         WireFields.count("pods.basis_epoch", proto.getBasisEpoch()),
                         WireFields.count("pods.basis_sequence", proto.getBasisSequence())),
                 Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40));
     }
 
-    static LinksProto links(PeerLatencies links) {
+    static LinksProto latencies(PeerLatencies latencies) {
         var proto = LinksProto.newBuilder();
-        links.distances().forEach((peer, far) -> proto.addPeers(peer.toString()).addDistances(far));
+        latencies
+                .distances()
+                .forEach(
+                        (peer, distance) -> proto.addPeers(peer.toString()).addDistances(distance));
         return proto.build();
     }
 
-    static PeerLatencies links(LinksProto proto) throws MalformedRecord {
+    static PeerLatencies latencies(LinksProto proto) throws MalformedRecord {
         WireFields.number(
                 "links.distances",
                 proto.getDistancesCount(),
@@ -245,7 +244,7 @@ final class ServiceCodec {
         return new PeerLatencies(distances);
     }
 
-    private static <T> T numbered(List<T> all, int number, T ofNewerVersions) {
-        return number >= 0 && number < all.size() ? all.get(number) : ofNewerVersions;
+    private static <T> T byNumber(List<T> all, int number, T fallback) {
+        return number >= 0 && number < all.size() ? all.get(number) : fallback;
     }
 }

@@ -15,9 +15,7 @@ import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.SitesProto;
 import io.selvedge.wire.proto.TrustBundleProto;
 
-/**
- * Encodes and decodes the record payloads for trust bundles, revocations and rosters.
- */
+/** Encodes and decodes the record payloads for trust bundles, revocations and rosters. */
 final class TrustCodec {
     private TrustCodec() {}
 
@@ -81,14 +79,16 @@ final class TrustCodec {
     }
 
     /**
-     * Decodes the constraints of an authority. Missing or unknown constraints are rejected, because ignoring them would give the authority too much power.
+     * Decodes the constraints of an authority. Missing or unknown constraints are rejected, because
+     * ignoring them would give the authority too much power.
      */
     private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
         return switch (proto.getLimitsCase()) {
             case EVERYTHING -> new AuthorityConstraints.Everything();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
-                    throw new MalformedRecord("trust.authorities.limits", "are missing or of an unknown kind");
+                    throw new MalformedRecord(
+                            "trust.authorities.limits", "are missing or of an unknown kind");
         };
     }
 

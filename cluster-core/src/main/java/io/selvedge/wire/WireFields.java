@@ -17,12 +17,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/**
- * Converts and validates individual protobuf fields. Every exception names the invalid field.
- */
+/** Converts and validates individual protobuf fields. Every exception names the invalid field. */
 final class WireFields {
     /**
-     * The maximum length of a text field. It fits any prefixed Kubernetes name and is still small enough for a datagram.
+     * The maximum length of a text field. It fits any prefixed Kubernetes name and is still small
+     * enough for a datagram.
      */
     static final int NAME_SIZE_MAX = 320;
 
@@ -30,22 +29,21 @@ final class WireFields {
 
     private WireFields() {}
 
-    /**
-     * Decodes one element of a repeated field.
-     */
+    /** Decodes one element of a repeated field. */
     @FunctionalInterface
     interface Reader<F, T> {
         T read(String field, F value) throws MalformedRecord;
     }
 
     /**
-     * Constructs a model value, converting an {@link IllegalArgumentException} into a {@link MalformedRecord} for the field.
+     * Constructs a model value, converting an {@link IllegalArgumentException} into a {@link
+     * MalformedRecord} for the field.
      */
     static <T> T checked(String field, Supplier<T> value) throws MalformedRecord {
         try {
             return value.get();
-        } catch (IllegalArgumentException refused) {
-            throw new MalformedRecord(field, String.valueOf(refused.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            throw new MalformedRecord(field, String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -55,7 +53,8 @@ final class WireFields {
 
     static Bytes bytes(String field, ByteString value, int size) throws MalformedRecord {
         if (value.size() != size) {
-            throw new MalformedRecord(field, "has %d bytes, expected %d".formatted(value.size(), size));
+            throw new MalformedRecord(
+                    field, "has %d bytes, expected %d".formatted(value.size(), size));
         }
         return bytes(value);
     }
@@ -103,7 +102,8 @@ final class WireFields {
     }
 
     /**
-     * Parses a scope and requires its canonical form, because alternative spellings would produce different digests.
+     * Parses a scope and requires its canonical form, because alternative spellings would produce
+     * different digests.
      */
     static Scope scope(String field, String value) throws MalformedRecord {
         text(field, value);
@@ -115,12 +115,15 @@ final class WireFields {
     }
 
     /**
-     * Parses an IP address and requires its canonical form: IPv4-mapped IPv6 addresses are rejected.
+     * Parses an IP address and requires its canonical form: IPv4-mapped IPv6 addresses are
+     * rejected.
      */
     static IpAddress address(String field, ByteString value) throws MalformedRecord {
         byte[] bytes = value.toByteArray();
         if (bytes.length == 16 && Arrays.equals(bytes, 0, 12, V4_MAPPED, 0, 12)) {
-            throw new MalformedRecord(field, "is an IPv4-mapped IPv6 address; IPv4 addresses must be encoded in 4 bytes");
+            throw new MalformedRecord(
+                    field,
+                    "is an IPv4-mapped IPv6 address; IPv4 addresses must be encoded in 4 bytes");
         }
         return checked(field, () -> IpAddress.of(bytes));
     }

@@ -4,65 +4,63 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.wire.MalformedRecord;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that each JMH benchmark exercises the operation that it is named after.
- */
+/** Checks that each JMH benchmark exercises the operation that it is named after. */
 class BenchmarksTest {
     @Test
-    void merge() {
-        var merge = new MergeBenchmark();
+    void mergeBenchmarkCoversEachResult() {
+        var benchmark = new MergeBenchmark();
         for (int i = 0; i < 3_000; i++) {
-            assertThat(merge.ofANewVersion()).isEqualTo(Merged.ACCEPTED);
+            assertThat(benchmark.newVersion()).isEqualTo(MergeResult.ACCEPTED);
         }
-        assertThat(new MergeBenchmark().ofOneThatIsHeld()).isEqualTo(Merged.ALREADY_KNOWN);
-        assertThat(new MergeBenchmark().ofOneThatIsOutdated()).isEqualTo(Merged.SUPERSEDED);
+        assertThat(new MergeBenchmark().knownVersion()).isEqualTo(MergeResult.ALREADY_KNOWN);
+        assertThat(new MergeBenchmark().outdatedVersion()).isEqualTo(MergeResult.SUPERSEDED);
     }
 
     @Test
-    void digest() {
-        var digest = new DigestBenchmark();
-        assertThat(digest.ofAScopeAfterAChange()).isNotEqualTo(digest.ofAScopeAfterAChange());
+    void digestBenchmarkChangesDigest() {
+        var benchmark = new DigestBenchmark();
+        assertThat(benchmark.scopeAfterChange()).isNotEqualTo(benchmark.scopeAfterChange());
     }
 
     @Test
-    void conversation() {
-        var two = new Conversation(new LargeFabric(1_000, 100));
-        assertThat(two.agree()).isTrue();
+    void gossipPairStaysInSync() {
+        var pair = new GossipPair(new LargeFabric(1_000, 100));
+        assertThat(pair.isInSync()).isTrue();
         for (int i = 0; i < 2_000; i++) {
-            assertThat(two.ask()).isPositive();
-            assertThat(two.changeAndAsk()).isPositive();
+            assertThat(pair.poll()).isPositive();
+            assertThat(pair.changeAndPoll()).isPositive();
         }
-        two.ask();
-        assertThat(two.agree()).isTrue();
+        pair.poll();
+        assertThat(pair.isInSync()).isTrue();
     }
 
     @Test
-    void verify() throws MalformedRecord {
-        var verify = new VerifyBenchmark();
-        assertThat(verify.ed25519()).isTrue();
-        assertThat(verify.parse().size()).isGreaterThan(64);
+    void verifyBenchmarkUsesValidRecord() throws MalformedRecord {
+        var benchmark = new VerifyBenchmark();
+        assertThat(benchmark.ed25519()).isTrue();
+        assertThat(benchmark.parse().size()).isGreaterThan(64);
     }
 
     @Test
-    void view() {
-        var view = new ViewBenchmark();
-        view.hold();
-        var full = view.full();
-        assertThat(view.afterAnEndpointMoved()).isNotEqualTo(full);
-        assertThat(view.afterAGrantChanged()).isNotEqualTo(full);
+    void viewBenchmarkChangesView() {
+        var benchmark = new ViewBenchmark();
+        benchmark.setUp();
+        var full = benchmark.full();
+        assertThat(benchmark.afterAnEndpointMoved()).isNotEqualTo(full);
+        assertThat(benchmark.afterAGrantChanged()).isNotEqualTo(full);
     }
 
     @Test
-    void plan() {
-        var plan = new PlanBenchmark();
-        plan.hold();
-        assertThat(plan.full().peers()).hasSize(100);
-        var moved = plan.afterAnEndpointMoved();
-        assertThat(moved).isEqualTo(plan.full());
-        assertThat(plan.afterAGrantChanged()).isEqualTo(plan.full()).isNotEqualTo(moved);
+    void planBenchmarkMatchesFullPlan() {
+        var benchmark = new PlanBenchmark();
+        benchmark.setUp();
+        assertThat(benchmark.full().peers()).hasSize(100);
+        var moved = benchmark.afterAnEndpointMoved();
+        assertThat(moved).isEqualTo(benchmark.full());
+        assertThat(benchmark.afterAGrantChanged()).isEqualTo(benchmark.full()).isNotEqualTo(moved);
     }
 }

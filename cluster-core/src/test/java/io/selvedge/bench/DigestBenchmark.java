@@ -8,34 +8,31 @@ import org.openjdk.jmh.annotations.Benchmark;
 /**
  * Measures the cost of comparing records with a neighbour, on an edge in a Community of 100 nodes.
  */
-public class DigestBenchmark extends Cost {
+public class DigestBenchmark extends BenchmarkBase {
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
-    private final HeldRecords held = new HeldRecords(fabric);
-    private final Conversation conversation = new Conversation(fabric);
+    private final EdgeRecords store = new EdgeRecords(fabric);
+    private final GossipPair pair = new GossipPair(fabric);
 
-    /**
-     * Merges a new record version and recomputes the digest of its scope.
-     */
+    /** Merges a new record version and recomputes the digest of its scope. */
     @Benchmark
-    public Bytes ofAScopeAfterAChange() {
-        var next = held.next();
-        held.records().merge(next);
-        return held.records().digest(next.scope());
+    public Bytes scopeAfterChange() {
+        var next = store.next();
+        store.records().merge(next);
+        return store.records().digest(next.scope());
     }
 
     /**
-     * Exchanges the cached overall digest between an edge and a connector that store the same records.
+     * Exchanges the cached overall digest between an edge and a connector that store the same
+     * records.
      */
     @Benchmark
-    public int exchangedByTwoThatAgree() {
-        return conversation.ask();
+    public int exchangeInSync() {
+        return pair.poll();
     }
 
-    /**
-     * Creates, pushes and merges a record, and then compares the digest over 103 scopes.
-     */
+    /** Creates, pushes and merges a record, and then compares the digest over 103 scopes. */
     @Benchmark
-    public int exchangedAfterAChange() {
-        return conversation.changeAndAsk();
+    public int exchangeAfterChange() {
+        return pair.changeAndPoll();
     }
 }

@@ -23,7 +23,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Generates the records of a fabric with many edges in Communities of equal size. Node 0 is the connector. Every ten consecutive edges form a site, so a Community of 100 edges spans ten sites.
+ * Generates the records of a fabric with many edges in Communities of equal size. Node 0 is the
+ * connector. Every ten consecutive edges form a site, so a Community of 100 edges spans ten sites.
  */
 final class LargeFabric {
     static final RecordKey AUTHORITY = key(0x00ff_ffff);
@@ -40,47 +41,42 @@ final class LargeFabric {
         return new Subject("plant", "uid-%05d".formatted(number));
     }
 
-    /**
-     * Returns the view of a connector, which contains all records.
-     */
-    View all() {
-        return View.of(statements(), AUTHORITY);
+    /** Returns the view of a connector, which contains all records. */
+    View connectorView() {
+        return View.of(records(), AUTHORITY);
     }
 
     /**
-     * Returns the view of an edge in the first Community, which contains the connector and the members of that Community.
+     * Returns the view of an edge in the first Community, which contains the connector and the
+     * members of that Community.
      */
-    View ofEdge() {
-        return View.of(statementsOfEdge(), AUTHORITY);
+    View edgeView() {
+        return View.of(edgeRecords(), AUTHORITY);
     }
 
-    /**
-     * Returns the records in a node's scope after its endpoint has changed.
-     */
+    /** Returns the records in a node's scope after its endpoint has changed. */
     Map<Scope, List<DecodedRecord>> moved(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, 1, sequence));
     }
 
-    /**
-     * Returns the records in a node's scope after the authority has issued a new grant.
-     */
+    /** Returns the records in a node's scope after the authority has issued a new grant. */
     Map<Scope, List<DecodedRecord>> granted(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, sequence, 1));
     }
 
-    List<DecodedRecord> statements() {
-        return statements(edges);
+    List<DecodedRecord> records() {
+        return records(edges);
     }
 
-    List<DecodedRecord> statementsOfEdge() {
-        return statements(community);
+    List<DecodedRecord> edgeRecords() {
+        return records(community);
     }
 
-    private List<DecodedRecord> statements(int last) {
-        var statements = new ArrayList<DecodedRecord>();
-        statements.add(settings());
+    private List<DecodedRecord> records(int last) {
+        var records = new ArrayList<DecodedRecord>();
+        records.add(settings());
         for (int number = 0; number <= last; number++) {
-            statements.addAll(node(number, 1, 1));
+            records.addAll(node(number, 1, 1));
         }
         for (int group = 0; group * community < last; group++) {
             var members = new TreeSet<Subject>();
@@ -88,19 +84,19 @@ final class LargeFabric {
                 members.add(subject(group * community + i));
             }
             var name = "line-" + group;
-            statements.add(
-                    statement(
+            records.add(
+                    record(
                             new Subject("plant", "community:" + name),
                             AUTHORITY,
                             new Scope.OfCommunity(name),
                             new Payload.Community(name, members),
                             1));
         }
-        return statements;
+        return records;
     }
 
     private static DecodedRecord settings() {
-        return statement(
+        return record(
                 new Subject("plant", "fabric"),
                 AUTHORITY,
                 new Scope.Fabric(),
@@ -134,15 +130,13 @@ final class LargeFabric {
                         new TreeSet<>(),
                         key(number),
                         ikeKey(number));
-        return List.of(statement(node, AUTHORITY, scope, grant, granted), endpoint(number, moved));
+        return List.of(record(node, AUTHORITY, scope, grant, granted), endpoint(number, moved));
     }
 
-    /**
-     * Returns a node's endpoint record. Each version has a different address.
-     */
+    /** Returns a node's endpoint record. Each version has a different address. */
     DecodedRecord endpoint(int number, long version) {
         var addresses = List.of(address(0xc0a80000 + number), address(0x0b000000 + (int) version));
-        return statement(
+        return record(
                 subject(number),
                 key(number),
                 new Scope.OfNode(subject(number)),
@@ -150,7 +144,7 @@ final class LargeFabric {
                 version);
     }
 
-    private static DecodedRecord statement(
+    private static DecodedRecord record(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
                 new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),

@@ -2,36 +2,36 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 
 /**
  * Measures the cost of merging an already verified record, on an edge in a Community of 100 nodes.
  */
-public class MergeBenchmark extends Cost {
-    private final HeldRecords held = new HeldRecords(new LargeFabric(10_000, 100));
-    private final SignedRecord old = held.next();
-    private final SignedRecord known = held.next();
+public class MergeBenchmark extends BenchmarkBase {
+    private final EdgeRecords store = new EdgeRecords(new LargeFabric(10_000, 100));
+    private final SignedRecord old = store.next();
+    private final SignedRecord known = store.next();
 
     public MergeBenchmark() {
-        held.records().merge(old);
-        held.records().merge(known);
+        store.records().merge(old);
+        store.records().merge(known);
     }
 
     @Benchmark
-    public Merged ofANewVersion() {
-        var next = held.next();
-        return held.records().merge(next);
+    public MergeResult newVersion() {
+        var next = store.next();
+        return store.records().merge(next);
     }
 
     @Benchmark
-    public Merged ofOneThatIsHeld() {
-        return held.records().merge(known);
+    public MergeResult knownVersion() {
+        return store.records().merge(known);
     }
 
     @Benchmark
-    public Merged ofOneThatIsOutdated() {
-        return held.records().merge(old);
+    public MergeResult outdatedVersion() {
+        return store.records().merge(old);
     }
 }

@@ -12,10 +12,8 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/**
- * Measures the cost of planning in a fabric of 10,000 edges in Communities of 100.
- */
-public class PlanBenchmark extends Cost {
+/** Measures the cost of planning in a fabric of 10,000 edges in Communities of 100. */
+public class PlanBenchmark extends BenchmarkBase {
     private static final HostConfig DEFAULTS =
             new HostConfig(
                     "ipsec0",
@@ -31,30 +29,31 @@ public class PlanBenchmark extends Cost {
                     List.of());
 
     /**
-     * The node that plans: an edge with only its own scopes, an edge with all records, or the connector.
+     * The node that plans: an edge with only its own scopes, an edge with all records, or the
+     * connector.
      */
-    public enum Who {
+    public enum NodeKind {
         EDGE,
         EDGE_OF_ALL,
         CONNECTOR
     }
 
-    @Param public Who who = Who.EDGE;
+    @Param public NodeKind kind = NodeKind.EDGE;
 
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
-    private View view = fabric.ofEdge();
-    private IncrementalPlanner standing = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
+    private View view = fabric.edgeView();
+    private IncrementalPlanner planner = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
     private long sequence = 1;
 
     @Setup
-    public void hold() {
-        view = who == Who.EDGE ? fabric.ofEdge() : fabric.all();
-        standing = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
-        standing.next(view);
+    public void setUp() {
+        view = kind == NodeKind.EDGE ? fabric.edgeView() : fabric.connectorView();
+        planner = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
+        planner.next(view);
     }
 
     private int number() {
-        return who == Who.CONNECTOR ? 0 : 1;
+        return kind == NodeKind.CONNECTOR ? 0 : 1;
     }
 
     @Benchmark
@@ -65,12 +64,12 @@ public class PlanBenchmark extends Cost {
     @Benchmark
     public Plan afterAnEndpointMoved() {
         view = view.update(fabric.moved(2, ++sequence));
-        return standing.next(view);
+        return planner.next(view);
     }
 
     @Benchmark
     public Plan afterAGrantChanged() {
         view = view.update(fabric.granted(2, ++sequence));
-        return standing.next(view);
+        return planner.next(view);
     }
 }

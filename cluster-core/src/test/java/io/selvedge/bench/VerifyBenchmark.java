@@ -9,22 +9,20 @@ import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.MalformedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/**
- * Measures the cost of parsing a node's endpoint record and of verifying its signature.
- */
-public class VerifyBenchmark extends Cost {
+/** Measures the cost of parsing a node's endpoint record and of verifying its signature. */
+public class VerifyBenchmark extends BenchmarkBase {
     private final RecordVerifier verifier = new RecordVerifier();
     private final SignedRecord endpoint = endpoint();
     private final Bytes bytes = endpoint.bytes();
 
     private static SignedRecord endpoint() {
-        var said = new LargeFabric(100, 100).endpoint(2, 2);
+        var decoded = new LargeFabric(100, 100).endpoint(2, 2);
         return TestKeys.signer(2)
                 .sign(
-                        said.header().subject(),
-                        said.header().scope(),
-                        said.header().version(),
-                        said.payload());
+                        decoded.header().subject(),
+                        decoded.header().scope(),
+                        decoded.header().version(),
+                        decoded.payload());
     }
 
     @Benchmark

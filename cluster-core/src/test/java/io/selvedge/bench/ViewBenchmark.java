@@ -10,33 +10,34 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
 /**
- * Measures the cost of deriving the trusted view from records, in a fabric of 10,000 edges in Communities of 100.
+ * Measures the cost of deriving the trusted view from records, in a fabric of 10,000 edges in
+ * Communities of 100.
  */
-public class ViewBenchmark extends Cost {
+public class ViewBenchmark extends BenchmarkBase {
     /**
      * The node that derives the view. An edge stores 103 scopes, and the connector stores 10,102.
      */
-    public enum Who {
+    public enum NodeKind {
         EDGE,
         CONNECTOR
     }
 
-    @Param public Who who = Who.EDGE;
+    @Param public NodeKind kind = NodeKind.EDGE;
 
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
-    private List<DecodedRecord> statements = List.of();
-    private View view = fabric.ofEdge();
+    private List<DecodedRecord> records = List.of();
+    private View view = fabric.edgeView();
     private long sequence = 1;
 
     @Setup
-    public void hold() {
-        statements = who == Who.EDGE ? fabric.statementsOfEdge() : fabric.statements();
+    public void setUp() {
+        records = kind == NodeKind.EDGE ? fabric.edgeRecords() : fabric.records();
         view = full();
     }
 
     @Benchmark
     public View full() {
-        return View.of(statements, LargeFabric.AUTHORITY);
+        return View.of(records, LargeFabric.AUTHORITY);
     }
 
     @Benchmark

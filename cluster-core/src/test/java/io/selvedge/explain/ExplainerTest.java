@@ -5,15 +5,15 @@ package io.selvedge.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.explain.Explanation.CheckResult;
 import io.selvedge.explain.Explanation.Link;
-import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -29,9 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the explanation of why node 1 can or cannot reach another node.
- */
+/** Tests the explanation of why node 1 can or cannot reach another node. */
 class ExplainerTest {
     private static final long NOW = 1_000_000;
 
@@ -48,169 +46,174 @@ class ExplainerTest {
     private final TreeMap<String, String> faults = new TreeMap<>();
 
     ExplainerTest() {
-        path("node0", PeerPath.State.UP, Way.DIRECT);
-        path("node2", PeerPath.State.UP, Way.DIRECT);
-        health("node0", Health.CARRIES, null);
-        health("node2", Health.CARRIES, null);
+        path("node0", PeerPath.State.UP, PathType.DIRECT);
+        path("node2", PeerPath.State.UP, PathType.DIRECT);
+        health("node0", Health.HEALTHY, null);
+        health("node2", Health.HEALTHY, null);
     }
 
     @Test
-    void aTunnelThatCarriesHoldsInEachLinkWithTheRecordsItRestsOn() {
+    void passesAllChecksAndCitesRecordsForHealthyTunnel() {
         var explanation = explain("node2");
-        assertThat(explanation.links()).extracting(Reached::link).containsExactly(Link.values());
-        assertThat(explanation.links()).extracting(Reached::state).containsOnly(State.HOLDS);
+        assertThat(explanation.links())
+                .extracting(CheckResult::link)
+                .containsExactly(Link.values());
+        assertThat(explanation.links()).extracting(CheckResult::state).containsOnly(State.OK);
         assertThat(rootCause(explanation)).isEmpty();
-        assertThat(reached(explanation, Link.COMMUNITY).says()).isEqualTo("community line");
-        assertThat(reached(explanation, Link.COMMUNITY).records())
+        assertThat(check(explanation, Link.COMMUNITY).message()).isEqualTo("community line");
+        assertThat(check(explanation, Link.COMMUNITY).records())
                 .singleElement()
                 .asString()
                 .startsWith("Community beijing/community:line@");
-        assertThat(reached(explanation, Link.ROUTE).says()).contains("10.244.2.0/24 dev ipsec1");
+        assertThat(check(explanation, Link.ROUTE).message()).contains("10.244.2.0/24 dev ipsec1");
         assertThat(explanation.links())
                 .filteredOn(link -> link.records().isEmpty())
-                .extracting(Reached::link)
+                .extracting(CheckResult::link)
                 .containsExactly(Link.PROBES);
-        assertThat(reached(explanation, Link.PATH).says())
+        assertThat(check(explanation, Link.PATH).message())
                 .as("the text is the same on both nodes, so it includes both names")
                 .contains("node2 is reachable at ", "; node1 is behind NAT");
-        assertThat(reached(explanation, Link.PROBES).says()).isEqualTo("answered 3 s ago");
+        assertThat(check(explanation, Link.PROBES).message()).isEqualTo("answered 3 s ago");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"node2", "beijing/uid-002", "100.71.0.12", "10.244.2.77"})
-    void anotherNodeIsNamedByWhateverIsKnownOfIt(String target) {
+    void resolvesTargetByNameSubjectOrAddress(String target) {
         assertThat(explain(target).to()).isEqualTo("node2");
     }
 
     @Test
-    void withoutACommonCommunityItSaysInWhichTheyAre() {
+    void listsMembershipsWhenNoCommunityIsShared() {
         var broken = rootCause(explain("node3")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.COMMUNITY);
-        assertThat(broken.says()).contains("node1 is in line, node3 in office");
+        assertThat(broken.message()).contains("node1 is in line, node3 in office");
         assertThat(broken.fix()).contains("members of one Community");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"node0", "node2", "node3"})
-    void recordsAloneSayOfTheFirstLinksWhatTheNodeWould(String other) {
+    void recordChecksMatchFirstChecksOfFullExplanation(String other) {
         var from = Objects.requireNonNull(Explainer.find(view, "node1"));
         var to = Objects.requireNonNull(Explainer.find(view, other));
 
-        assertThat(Explainer.byRecords(view, from, to))
+        assertThat(Explainer.checkRecords(view, from, to))
                 .usingRecursiveFieldByFieldElementComparatorOnFields("link", "state", "fix")
                 .isEqualTo(explain(other).links().subList(0, 2));
     }
 
     @Test
-    void aNodeOfWhichNothingIsHeldIsMissed() {
+    void reportsMissingGrantForUnknownNode() {
         var broken = rootCause(explain("edge9")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.GRANT);
-        assertThat(broken.says()).contains("holds no grant of edge9");
+        assertThat(broken.message()).contains("holds no grant of edge9");
     }
 
     @Test
-    void theCloudIsReachedWithoutACommunity() {
+    void reachesCloudNodeWithoutCommunity() {
         assertThat(rootCause(explain("node0"))).isEmpty();
-        assertThat(reached(explain("node0"), Link.COMMUNITY).says())
+        assertThat(check(explain("node0"), Link.COMMUNITY).message())
                 .isEqualTo("every node with the cloud");
     }
 
     @Test
-    void whatGoesByTheRelayRestsOnTheConnectorsTunnel() {
-        path("node2", PeerPath.State.UP, Way.RELAY);
+    void checksConnectorTunnelForRelayedPeer() {
+        path("node2", PeerPath.State.UP, PathType.RELAY);
         var explanation = explain("node2");
-        assertThat(reached(explanation, Link.PATH).says()).contains("by the relay node0");
-        assertThat(reached(explanation, Link.IKE).says()).endsWith("with node0");
-        assertThat(reached(explanation, Link.ROUTE).says()).contains("dev ipsec0");
+        assertThat(check(explanation, Link.PATH).message()).contains("by the relay node0");
+        assertThat(check(explanation, Link.IKE).message()).endsWith("with node0");
+        assertThat(check(explanation, Link.ROUTE).message()).contains("dev ipsec0");
     }
 
     @Test
-    void aDetourIsAWeaknessOfThePathAlone() {
-        path("node2", PeerPath.State.UP, Way.RELAY);
-        health("node2", Health.CARRIES, new Fault(Step.DETOUR, "chain X drops IKE"));
+    void relayFallbackDegradesOnlyPathCheck() {
+        path("node2", PeerPath.State.UP, PathType.RELAY);
+        health("node2", Health.HEALTHY, new Fault(Step.RELAYED, "chain X drops IKE"));
         assertThat(explain("node2").links())
-                .filteredOn(each -> each.state() != State.HOLDS)
+                .filteredOn(each -> each.state() != State.OK)
                 .singleElement()
                 .satisfies(each -> {
                     assertThat(each.link()).isEqualTo(Link.PATH);
-                    assertThat(each.says())
+                    assertThat(each.message())
                             .contains("by the relay node0 for 60 s", "chain X drops IKE");
                 });
     }
 
     @Test
-    void withoutAnyTunnelThePathIsBroken() {
-        path("node2", PeerPath.State.DOWN, Way.NONE);
-        health("node2", Health.DEAD, new Fault(Step.TUNNEL, "nothing answers at 10.99.2.2"));
+    void failsPathCheckWithoutTunnel() {
+        path("node2", PeerPath.State.DOWN, PathType.NONE);
+        health("node2", Health.DOWN, new Fault(Step.TUNNEL, "nothing answers at 10.99.2.2"));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.PATH);
         assertThat(broken.fix()).isEqualTo("nothing answers at 10.99.2.2");
     }
 
     /**
-     * The peer may be running normally, and the health status is updated slightly later than the path status.
+     * The peer may be running normally, and the health status is updated slightly later than the
+     * path status.
      */
     @Test
-    void whileTheReasonIsLookedForNobodyIsBlamed() {
-        path("node2", PeerPath.State.DOWN, Way.NONE);
-        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
-        health("node2", Health.DEAD, Fault.SOUGHT);
-        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
+    void reportsNoCauseWhileDiagnosisIsPending() {
+        path("node2", PeerPath.State.DOWN, PathType.NONE);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix())
+                .isEqualTo(Explanation.DIAGNOSIS_PENDING);
+        health("node2", Health.DOWN, Fault.DIAGNOSING);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix())
+                .isEqualTo(Explanation.DIAGNOSIS_PENDING);
         health.clear();
-        assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
+        assertThat(rootCause(explain("node2")).orElseThrow().fix())
+                .isEqualTo(Explanation.DIAGNOSIS_PENDING);
     }
 
-    /**
-     * Advice to check whether the peer is running would send the operator to the wrong host.
-     */
+    /** Advice to check whether the peer is running would send the operator to the wrong host. */
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "NODE, PATH"})
-    void whatKeepsATunnelFromStandingGoesBeforeThatThereIsNone(Step step, Link link) {
-        path("node2", PeerPath.State.DOWN, Way.NONE);
-        health("node2", Health.DEAD, new Fault(step, "dropped by chain X"));
+    void prefersRootCauseOverMissingTunnel(Step step, Link link) {
+        path("node2", PeerPath.State.DOWN, PathType.NONE);
+        health("node2", Health.DOWN, new Fault(step, "dropped by chain X"));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
-        assertThat(broken.says()).contains("dropped by chain X");
+        assertThat(broken.message()).contains("dropped by chain X");
         assertThat(broken.fix()).isEmpty();
     }
 
     @Test
-    void whatWasAnsweredLongAgoIsNotAnswered() {
-        health("node2", Health.DEAD, null);
-        assertThat(reached(explain("node2"), Link.PROBES).says()).isEqualTo("not answered for 3 s");
+    void reportsTimeSinceLastReplyWhenPeerIsDown() {
+        health("node2", Health.DOWN, null);
+        assertThat(check(explain("node2"), Link.PROBES).message())
+                .isEqualTo("not answered for 3 s");
     }
 
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "BEYOND, PROBES"})
-    void whatStopsPacketsIsSaidOfItsLink(Step step, Link link) {
-        health("node2", Health.DEAD, new Fault(step, "dropped by chain X"));
+    void attributesPacketDropToMatchingCheck(Step step, Link link) {
+        health("node2", Health.DOWN, new Fault(step, "dropped by chain X"));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
-        assertThat(broken.says() + broken.fix()).contains("dropped by chain X");
+        assertThat(broken.message() + broken.fix()).contains("dropped by chain X");
     }
 
     @ParameterizedTest
     @CsvSource({"filter, FILTER", "routes, ROUTE", "ipsec-direct, IKE"})
-    void aFaultOfTheNodeWeakensWhatStillCarries(String part, Link link) {
-        faults.put(part, "nft: no room");
+    void nodeFaultDegradesCheckOfHealthyTunnel(String component, Link link) {
+        faults.put(component, "nft: no room");
         var explanation = explain("node2");
         assertThat(rootCause(explanation)).isEmpty();
-        assertThat(reached(explanation, link).state()).isEqualTo(State.WEAK);
-        assertThat(reached(explanation, link).says()).contains("no room");
+        assertThat(check(explanation, link).state()).isEqualTo(State.DEGRADED);
+        assertThat(check(explanation, link).message()).contains("no room");
     }
 
     @Test
-    void whatWasNotTriedYetIsUnknown() {
+    void reportsUnknownBeforeFirstObservation() {
         paths.clear();
         health.clear();
         assertThat(explain("node2").links())
                 .filteredOn(each -> each.state() == State.UNKNOWN)
-                .extracting(Reached::link)
+                .extracting(CheckResult::link)
                 .containsExactly(Link.PATH, Link.IKE, Link.PROBES);
     }
 
     @Test
-    void noTunnelLeadsToTheNodeItself() {
+    void rejectsLocalNodeAsTarget() {
         assertThatThrownBy(() -> explain("node1"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("node1 itself");
@@ -222,34 +225,34 @@ class ExplainerTest {
                 new ExplainContext(view, plan, paths, health, faults, NOW), target);
     }
 
-    private static Reached reached(Explanation explanation, Link link) {
+    private static CheckResult check(Explanation explanation, Link link) {
         return explanation.links().stream()
                 .filter(each -> each.link() == link)
                 .findFirst()
                 .orElseThrow();
     }
 
-    private void path(String peer, PeerPath.State state, Way way) {
+    private void path(String peer, PeerPath.State state, PathType type) {
         paths.put(
                 peer,
                 new PeerPath(
                         peer,
                         state,
-                        way,
+                        type,
                         List.of(7L),
                         List.of(8L),
                         NOW - 60_000,
-                        PeerPath.Course.PLAIN));
+                        PeerPath.Details.NONE));
     }
 
-    private void health(String peer, Health is, @Nullable Fault fault) {
-        health.put(peer, new PeerHealth(peer, is, NOW - 3_000, fault));
+    private void health(String peer, Health value, @Nullable Fault fault) {
+        health.put(peer, new PeerHealth(peer, value, NOW - 3_000, fault));
     }
 
     /** Returns the broken link that explains all other broken links. */
-    private static Optional<Explanation.Reached> rootCause(Explanation explanation) {
+    private static Optional<Explanation.CheckResult> rootCause(Explanation explanation) {
         return explanation.links().stream()
-                .filter(each -> each.state() == Explanation.State.BROKEN)
+                .filter(each -> each.state() == Explanation.State.FAILED)
                 .min(Explanation.BY_CAUSE);
     }
 }

@@ -17,25 +17,27 @@ class GrantDigestTest {
     private final View view = view(List.of(1, 2, 4), List.of(3, 4));
 
     @Test
-    void whoSharesACommunityWithAChangeIsConcernedAndSoIsTheCloud() {
-        assertThat(GrantDigest.concerned(view, view(List.of(1, 2), List.of(3, 4))))
+    void changeAffectsCommunityMembersAndCloudNodes() {
+        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 2), List.of(3, 4))))
                 .as("node4 is also a member of the office Community")
                 .extracting(Subject::uid)
                 .containsExactly("uid-000", "uid-001", "uid-002", "uid-003", "uid-004");
-        assertThat(GrantDigest.concerned(view, view(List.of(1, 4), List.of(3, 4))))
+        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 4), List.of(3, 4))))
                 .extracting(Subject::uid)
                 .containsExactly("uid-000", "uid-001", "uid-002", "uid-004");
-        assertThat(GrantDigest.concerned(view, view(List.of(1, 2, 4), List.of(3, 4)))).isEmpty();
+        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 2, 4), List.of(3, 4))))
+                .isEmpty();
     }
 
     @Test
-    void aCloudNodeIsToldEverything() {
+    void expectedDigestOfCloudNodeCoversAllChanges() {
         var less = view(List.of(1, 2, 4), List.of());
         var cloud = view.grants().firstKey();
         var edge = view.grants().headMap(view.grants().lastKey()).lastKey();
-        assertThat(GrantDigest.told(view, cloud)).isNotEqualTo(GrantDigest.told(less, cloud));
+        assertThat(GrantDigest.expectedOn(view, cloud))
+                .isNotEqualTo(GrantDigest.expectedOn(less, cloud));
         assertThat(GrantDigest.of(view, cloud)).isEqualTo(GrantDigest.of(less, cloud));
-        assertThat(GrantDigest.told(view, edge)).isEqualTo(GrantDigest.of(view, edge));
+        assertThat(GrantDigest.expectedOn(view, edge)).isEqualTo(GrantDigest.of(view, edge));
     }
 
     private static View view(List<Integer> line, List<Integer> office) {

@@ -16,8 +16,8 @@ class BoundedFileTest {
     private static final int SIZE = 100_000;
 
     @Test
-    void oneThatGrowsWhileItIsReadIsTooLongOnlyWhenItIs(@TempDir Path folder) throws Exception {
-        var file = Files.createFile(folder.resolve("log"));
+    void rejectsGrowingFileOnlyWhenItExceedsLimit(@TempDir Path directory) throws Exception {
+        var file = Files.createFile(directory.resolve("log"));
         var writer = new FutureTask<>(() -> grow(file));
         Thread.ofPlatform().start(writer);
         while (!writer.isDone()) {

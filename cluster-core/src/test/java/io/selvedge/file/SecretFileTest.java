@@ -16,24 +16,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SecretFileTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private Path key;
 
     @BeforeEach
     void write() throws IOException {
-        key = folder.resolve("key");
+        key = directory.resolve("key");
         write("secret\n");
     }
 
     @Test
-    void itsOwnerAloneOpensIt() throws IOException {
+    void createsFileAccessibleOnlyToOwner() throws IOException {
         assertThat(Files.getPosixFilePermissions(key))
                 .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(SecretFile.text(key)).isEqualTo("secret");
     }
 
     @Test
-    void whoeverHasAnOldOneOpenSeesNothingOfTheNew() throws IOException {
+    void hidesNewContentFromReaderOfOldFile() throws IOException {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-r--r--"));
         try (var reader = Files.newInputStream(key)) {
             write("new");
@@ -43,38 +43,38 @@ class SecretFileTest {
     }
 
     @Test
-    void aPlantedLinkIsReplacedAndNotFollowed() throws IOException {
-        var others = Files.writeString(folder.resolve("others"), "theirs");
+    void replacesSymlinkInsteadOfFollowingIt() throws IOException {
+        var linkTarget = Files.writeString(directory.resolve("others"), "theirs");
         Files.delete(key);
-        Files.createSymbolicLink(key, others);
+        Files.createSymbolicLink(key, linkTarget);
         write("secret");
-        assertThat(others).hasContent("theirs");
+        assertThat(linkTarget).hasContent("theirs");
         assertThat(SecretFile.text(key)).isEqualTo("secret");
     }
 
     @Test
-    void whatOthersCanOpenIsRefusedWithTheCommandThatMendsIt() throws IOException {
+    void rejectsLoosePermissionsAndSuggestsChmod() throws IOException {
         for (var mode : new String[] {"rw-r-----", "rw----r--", "rw--w----"}) {
             Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
             assertThatThrownBy(() -> SecretFile.text(key)).hasMessageEndingWith("chmod 600 " + key);
         }
-        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-        assertThatThrownBy(() -> SecretFile.requirePrivate(folder))
-                .hasMessageEndingWith("chmod 700 " + folder);
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        assertThatThrownBy(() -> SecretFile.requirePrivate(directory))
+                .hasMessageEndingWith("chmod 700 " + directory);
     }
 
     @Test
-    void whoeverElseOwnsItCouldChangeIt() throws IOException {
-        int own = (int) Files.getAttribute(key, "unix:uid");
-        int somebody = Math.max(own, 1);
-        Files.setAttribute(key, "unix:uid", somebody);
-        SecretFile.requirePrivate(key, somebody);
-        assertThatThrownBy(() -> SecretFile.requirePrivate(key, somebody + 1))
-                .hasMessageEndingWith("chown %d %s".formatted(somebody + 1, key));
+    void rejectsFileOwnedByAnotherUser() throws IOException {
+        int currentUid = (int) Files.getAttribute(key, "unix:uid");
+        int owner = Math.max(currentUid, 1);
+        Files.setAttribute(key, "unix:uid", owner);
+        SecretFile.requirePrivate(key, owner);
+        assertThatThrownBy(() -> SecretFile.requirePrivate(key, owner + 1))
+                .hasMessageEndingWith("chown %d %s".formatted(owner + 1, key));
     }
 
     @Test
-    void aFileThatNeverEndsIsNotReadToItsEnd() {
+    void rejectsEndlessFile() {
         assertThatThrownBy(() -> SecretFile.text(Path.of("/dev/zero")))
                 .hasMessageContaining("/dev/zero is longer than 65536 bytes");
     }

@@ -25,21 +25,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests Akka cluster nodes that communicate over real TLS on loopback. The timeouts are long because test hosts can be busy.
+ * Tests Akka cluster nodes that communicate over real TLS on loopback. The timeouts are long
+ * because test hosts can be busy.
  */
 @Tag("cluster")
 class AkkaClusterManagerIT {
     private static final List<IpAddress> CLOUD = List.of(CLOUD1);
     private static final List<IpAddress> EDGES = List.of(EDGE1, EDGE2);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private TestNodes nodes;
-    private LogCount log;
+    private ClusterLogCapture log;
 
     @BeforeEach
     void open() {
-        nodes = new TestNodes(folder);
-        log = new LogCount();
+        nodes = new TestNodes(directory);
+        log = new ClusterLogCapture();
     }
 
     @AfterEach
@@ -52,7 +53,7 @@ class AkkaClusterManagerIT {
      * In this test the edges never leave a cluster on their own just because it is unresponsive.
      */
     @Test
-    void edgesJoinTheCloudAndFollowItsRestartsEvenWithAnEdgeGone() throws Exception {
+    void edgesRejoinAfterCloudRestartEvenWhenOneEdgeIsDown() throws Exception {
         var cloud = nodes.startCloud(EDGES);
         var edge1 = edge(EDGE1, "plant-a");
         var edge2 = edge(EDGE2, "plant-b");
@@ -75,16 +76,16 @@ class AkkaClusterManagerIT {
     }
 
     @Test
-    void strangersAreRefusedWhileTheClusterGrows() throws Exception {
+    void rejectsInvalidCertificatesAndAdmitsValidEdge() throws Exception {
         var cloud = nodes.start(nodes.cloud(CLOUD1));
         cloud.update(CLOUD);
         var otherAuthority = nodes.stores(TestNodes.newAuthority(), EDGE1);
-        var stranger = nodes.start(nodes.edge(EDGE1, "plant-a", otherAuthority));
-        stranger.update(CLOUD);
+        var foreignNode = nodes.start(nodes.edge(EDGE1, "plant-a", otherAuthority));
+        foreignNode.update(CLOUD);
         log.await("signature check failed|unable to find valid certification path", 3);
 
-        var othersAddress = nodes.stores(nodes.authority, EDGE3);
-        var impostor = nodes.start(nodes.edge(EDGE2, "plant-b", othersAddress));
+        var wrongAddress = nodes.stores(nodes.authority, EDGE3);
+        var impostor = nodes.start(nodes.edge(EDGE2, "plant-b", wrongAddress));
         impostor.update(CLOUD);
         log.await("No subject alternative names matching IP address 127.0.77.12 found", 2);
 
@@ -94,12 +95,12 @@ class AkkaClusterManagerIT {
                         assertThat(seenBy(cloud))
                                 .containsExactly("127.0.77.10 Up", "127.0.77.13 Up"));
         assertThat(seenBy(honest)).hasSize(2);
-        assertThat(stranger.members()).isEmpty();
+        assertThat(foreignNode.members()).isEmpty();
         assertThat(impostor.members()).isEmpty();
     }
 
     @Test
-    void anEdgeAloneNeverFormsACluster() throws Exception {
+    void edgesDoNotFormClusterWithoutCloudNode() throws Exception {
         var edge1 = edge(EDGE1, "plant-a");
         var edge2 = edge(EDGE2, "plant-a");
         log.await("Couldn't join seed nodes after \\[3\\] attempts", 2);
@@ -109,11 +110,13 @@ class AkkaClusterManagerIT {
     }
 
     @Test
-    void anEdgeLeavesAClusterThatTheCloudHasLeft() throws Exception {
-        var cloudAnswers = new AtomicBoolean();
+    void edgeLeavesOldClusterWhenCloudFormsNewOne() throws Exception {
+        var cloudReachable = new AtomicBoolean();
         var cloud = nodes.start(nodes.cloud(CLOUD1));
         cloud.update(CLOUD);
-        var edge = nodes.start(nodes.edge(EDGE1, "plant-a"), cloudAnswers::get, new Impatient());
+        var edge =
+                nodes.start(
+                        nodes.edge(EDGE1, "plant-a"), cloudReachable::get, new FastHeartbeats());
         edge.update(CLOUD);
         awaitAllUp(cloud, edge);
 
@@ -125,15 +128,16 @@ class AkkaClusterManagerIT {
                 .untilAsserted(() -> assertThat(seenBy(edge)).contains("(127.0.77.10 Up)"));
         assertThat(fresh.members()).hasSize(1);
 
-        cloudAnswers.set(true);
+        cloudReachable.set(true);
         awaitAllUp(fresh, edge);
     }
 
     /**
-     * With its site neighbour down, the edge cannot remove the previous incarnation of the cloud node. The edge would therefore reject the restarted cloud node's join request.
+     * With its site neighbour down, the edge cannot remove the previous incarnation of the cloud
+     * node. The edge would therefore reject the restarted cloud node's join request.
      */
     @Test
-    void anEdgeWhoseNeighbourIsOffDoesNotKeepTheCloudOut() throws Exception {
+    void cloudRestartsWhileSiteNeighbourOfEdgeIsDown() throws Exception {
         var cloud = nodes.startCloud(EDGES);
         var edge = nodes.start(nodes.edge(EDGE1, "plant-a"));
         edge.update(CLOUD);
@@ -149,22 +153,23 @@ class AkkaClusterManagerIT {
     }
 
     @Test
-    void aPlaneWaitsForItsAddress() throws Exception {
-        var notHere = IpAddress.parse("192.0.2.77");
-        var plane = nodes.start(nodes.cloud(notHere));
-        plane.update(List.of(notHere));
+    void retriesStartWhileAddressIsUnavailable() throws Exception {
+        var unassigned = IpAddress.parse("192.0.2.77");
+        var manager = nodes.start(nodes.cloud(unassigned));
+        manager.update(List.of(unassigned));
         log.await("the cluster plane cannot start on 192.0.2.77", 2);
-        assertThat(plane.uptime()).isZero();
-        assertThat(plane.members()).isEmpty();
-        plane.kill();
-        plane.close();
-        plane.update(CLOUD);
+        assertThat(manager.uptime()).isZero();
+        assertThat(manager.members()).isEmpty();
+        manager.kill();
+        manager.close();
+        manager.update(CLOUD);
     }
 
     /**
-     * Shortens the heartbeat interval between sites to a value that would be too costly on a metered link.
+     * Shortens the heartbeat interval between sites to a value that would be too costly on a
+     * metered link.
      */
-    private static final class Impatient implements ClusterComponent {
+    private static final class FastHeartbeats implements ClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.parseString(
@@ -176,17 +181,17 @@ class AkkaClusterManagerIT {
     }
 
     private AkkaClusterManager edge(IpAddress address, String site) throws Exception {
-        var plane = nodes.start(nodes.edge(address, site), () -> false);
-        plane.update(CLOUD);
-        return plane;
+        var manager = nodes.start(nodes.edge(address, site), () -> false);
+        manager.update(CLOUD);
+        return manager;
     }
 
-    private static void awaitAllUp(AkkaClusterManager... planes) {
+    private static void awaitAllUp(AkkaClusterManager... managers) {
         await().atMost(Duration.ofSeconds(60))
                 .untilAsserted(() -> {
-                    for (var plane : planes) {
-                        assertThat(seenBy(plane))
-                                .hasSize(planes.length)
+                    for (var manager : managers) {
+                        assertThat(seenBy(manager))
+                                .hasSize(managers.length)
                                 .allMatch(text -> text.endsWith(" Up"));
                     }
                 });

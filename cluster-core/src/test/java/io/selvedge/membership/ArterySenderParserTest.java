@@ -23,59 +23,59 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that a node in the Akka cluster cannot send messages in the name of another node.
- */
+/** Tests that a node in the Akka cluster cannot send messages in the name of another node. */
 class ArterySenderParserTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @ParameterizedTest
     @CsvSource({"false, ::1", "true, 127.0.77.11"})
-    void onlyACloudNodePassesOnWhatAnotherHasSent(
-            boolean ofCloud, IpAddress sender, @TempDir Path folder) throws IOException {
-        try (var nodes = new TestNodes(folder)) {
-            var mailboxes = new Mailboxes(_ -> {});
-            mailboxes.joins().exempt(ofCloud ? List.of(CLOUD1, sender) : List.of(CLOUD1));
-            var here =
+    void acceptsForwardedMessageOnlyFromCloudNode(
+            boolean senderIsCloud, IpAddress sender, @TempDir Path directory) throws IOException {
+        try (var nodes = new TestNodes(directory)) {
+            var mailboxes = new MailboxMonitor(_ -> {});
+            mailboxes
+                    .joinLimiter()
+                    .exempt(senderIsCloud ? List.of(CLOUD1, sender) : List.of(CLOUD1));
+            var local =
                     ActorSystem.create(
                             "selvedge",
                             mailboxes.setup(
                                     ClusterConfig.render(
                                             nodes.cloud(CLOUD1), ClusterComponent.NONE)));
-            var there =
+            var remote =
                     ActorSystem.create(
                             "selvedge",
                             ClusterConfig.render(
                                     nodes.edge(sender, "plant-a"), ClusterComponent.NONE));
             try {
-                var ear = new TestKit(here);
+                var receiver = new TestKit(local);
                 var to =
                         actor(
-                                there,
+                                remote,
                                 CLOUD1,
                                 nodes.port,
-                                ear.getRef().path().toStringWithoutAddress());
-                var own = new TestKit(there).getRef();
-                var ofSeveralRecords = "own".repeat(15_000);
-                to.tell(ofSeveralRecords, own);
-                ear.expectMsg(PATIENCE, ofSeveralRecords);
+                                receiver.getRef().path().toStringWithoutAddress());
+                var own = new TestKit(remote).getRef();
+                var largeMessage = "own".repeat(15_000);
+                to.tell(largeMessage, own);
+                receiver.expectMsg(TIMEOUT, largeMessage);
 
-                to.tell("passed on", actor(there, EDGE2, nodes.port, "/user/asker"));
-                await().atMost(PATIENCE)
+                to.tell("passed on", actor(remote, EDGE2, nodes.port, "/user/asker"));
+                await().atMost(TIMEOUT)
                         .until(() -> {
                             to.tell("later", own);
-                            return ear.msgAvailable();
+                            return receiver.msgAvailable();
                         });
-                ear.expectMsg(ofCloud ? "passed on" : "later");
+                receiver.expectMsg(senderIsCloud ? "passed on" : "later");
             } finally {
-                TestKit.shutdownActorSystem(there);
-                TestKit.shutdownActorSystem(here);
+                TestKit.shutdownActorSystem(remote);
+                TestKit.shutdownActorSystem(local);
             }
         }
     }
 
     @Test
-    void whatIsNoFrameEndsTheConnection() {
+    void rejectsInvalidFrame() {
         assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(65)))
                 .hasMessage("no frame has 65 bytes");
         assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(3)))
@@ -83,7 +83,7 @@ class ArterySenderParserTest {
     }
 
     @Test
-    void aFrameIsJudgedWithItsLastByte() throws IOException {
+    void parsesFrameWhenLastByteArrives() throws IOException {
         var senders = new ArterySenderParser(64);
         var bytes = frame(3);
         int last = bytes.limit() - 1;

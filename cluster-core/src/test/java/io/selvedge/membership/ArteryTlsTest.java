@@ -21,15 +21,13 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the TLS handshake that an Akka cluster node offers to clients.
- */
+/** Tests the TLS handshake that an Akka cluster node offers to clients. */
 class ArteryTlsTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void itSpeaksNoOlderTls() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void acceptsOnlyTls13() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var settings = nodes.cloud(CLOUD1);
             var system =
                     ActorSystem.create(
@@ -46,19 +44,19 @@ class ArteryTlsTest {
     }
 
     @Test
-    void whoIsOfAnotherCaIsToldFromWhoIsSilent() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void distinguishesCaMismatchFromUnreachableNode() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var settings = nodes.cloud(CLOUD1);
             var own = new CaMismatchDetector(nodes.stores(nodes.authority, EDGE1));
             var other = new CaMismatchDetector(nodes.stores(TestNodes.newAuthority(), EDGE1));
-            var door = new InetSocketAddress(CLOUD1.toInetAddress(), settings.port());
-            assertThat(other.answersAt(door)).as("nothing is listening yet").isFalse();
+            var endpoint = new InetSocketAddress(CLOUD1.toInetAddress(), settings.port());
+            assertThat(other.hasMismatch(endpoint)).as("nothing is listening yet").isFalse();
             var system =
                     ActorSystem.create(
                             "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
             try {
-                await().until(() -> other.answersAt(door));
-                assertThat(own.answersAt(door)).isFalse();
+                await().until(() -> other.hasMismatch(endpoint));
+                assertThat(own.hasMismatch(endpoint)).isFalse();
             } finally {
                 system.terminate();
             }
@@ -66,8 +64,8 @@ class ArteryTlsTest {
     }
 
     @Test
-    void aNewCertificateCountsWithoutARestart() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void reloadsCertificateWithoutRestart() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var settings = nodes.cloud(CLOUD1);
             var system =
                     ActorSystem.create(
@@ -76,21 +74,21 @@ class ArteryTlsTest {
             var keys = IkeKeys.generate(random);
             var longAgo =
                     new CertificateAuthority.Validity(Instant.EPOCH, Instant.EPOCH.plusSeconds(60));
-            var ranOut =
+            var expired =
                     nodes.authority.issue(
                             new CertificateAuthority.Holder("test", "node", CLOUD1),
                             keys.ikeKey(),
                             longAgo,
                             random);
             try (var before = dial(settings, "TLSv1.3")) {
-                assertThat(before.getSession().getPeerCertificates()).doesNotContain(ranOut);
+                assertThat(before.getSession().getPeerCertificates()).doesNotContain(expired);
                 var identity =
-                        new TlsIdentity(keys.privateKey(), ranOut, nodes.authority.certificate());
+                        new TlsIdentity(keys.privateKey(), expired, nodes.authority.certificate());
                 Files.write(
                         settings.stores().keyStore(),
                         identity.keyStore(settings.stores().password()));
                 try (var after = dial(settings, "TLSv1.3")) {
-                    assertThat(after.getSession().getPeerCertificates()).contains(ranOut);
+                    assertThat(after.getSession().getPeerCertificates()).contains(expired);
                 }
             } finally {
                 system.terminate();

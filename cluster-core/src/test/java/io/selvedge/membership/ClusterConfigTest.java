@@ -29,10 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterConfigTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void theDefaultsAreAsDocumented() {
+    void defaultTimingsMatchDocumentation() {
         assertThat(ClusterTimings.defaults())
                 .isEqualTo(
                         new ClusterTimings(
@@ -42,8 +42,8 @@ class ClusterConfigTest {
     }
 
     @Test
-    void aNodesSettingsLieOverOursAndOursOverAkkas() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void layersNodeSettingsOverProjectAndAkkaDefaults() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE);
             var artery = config.getConfig("akka.remote.artery");
             assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.77.11");
@@ -58,8 +58,8 @@ class ClusterConfigTest {
     }
 
     @Test
-    void anEdgeAsksTheCloudOnceMoreBeforeItJoinsAfresh() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void heartbeatIntervalIsShorterThanRejoinDelay() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE);
             assertThat(
                             config.getDuration(
@@ -69,23 +69,21 @@ class ClusterConfigTest {
     }
 
     @Test
-    void anEdgeThatAnswersQueriesHasNoSerializersOfTheTypedCluster() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void edgeWithQueryServiceOmitsTypedClusterSerializers() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var queries = new RemoteQueryService((_, _) -> "");
             var config = ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), queries);
             for (var name : List.of("typed-cluster", "reliable-delivery")) {
                 assertThat(config.getString("akka.actor.serializers." + name))
-                        .isEqualTo(AbsentSerializer.class.getName());
+                        .isEqualTo(PlaceholderSerializer.class.getName());
             }
         }
     }
 
-    /**
-     * Akka parses addresses from their string form, which is a URI.
-     */
+    /** Akka parses addresses from their string form, which is a URI. */
     @Test
-    void aNodeMayHaveAnAddressOfIpv6() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void supportsIpv6NodeAddress() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var node = IpAddress.parse("fd71::a");
             var config = ClusterConfig.render(nodes.edge(node, "plant-a"), ClusterComponent.NONE);
             var host = config.getString("akka.remote.artery.canonical.hostname");
@@ -96,8 +94,8 @@ class ClusterConfigTest {
     }
 
     @Test
-    void aConnectorIsInTheCloudAndAnEdgeInItsSite() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void dataCenterIsCloudForConnectorAndSiteForEdge() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var stores = nodes.stores(nodes.authority, EDGE1);
             var connector = ClusterSettings.of(grant(Role.CONNECTOR, "dc-1"), 2551, stores);
             assertThat(connector.dataCenter()).isEqualTo("cloud");
@@ -111,8 +109,8 @@ class ClusterConfigTest {
     }
 
     @Test
-    void theStoresAreTheirOwnersAloneAndTheirPasswordIsNotPrinted() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
+    void storesArePrivateAndToStringHidesPassword() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
             var stores = nodes.stores(nodes.authority, EDGE1);
             for (var file : List.of(stores.keyStore(), stores.trustStore())) {
                 assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -123,19 +121,22 @@ class ClusterConfigTest {
     }
 
     @Test
-    void downingIsTheResolverInTheCloudAndNothingOnEdges() throws Exception {
-        try (var nodes = new TestNodes(folder)) {
-            assertThat(downs(ClusterConfig.render(nodes.cloud(CLOUD1), ClusterComponent.NONE)))
+    void enablesDowningOnlyOnCloudNodes() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
+            assertThat(
+                            isDowningEnabled(
+                                    ClusterConfig.render(
+                                            nodes.cloud(CLOUD1), ClusterComponent.NONE)))
                     .isTrue();
             assertThat(
-                            downs(
+                            isDowningEnabled(
                                     ClusterConfig.render(
                                             nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE)))
                     .isFalse();
         }
     }
 
-    private static boolean downs(Config config) {
+    private static boolean isDowningEnabled(Config config) {
         var system = ActorSystem.create("downing", config);
         try {
             var provider = Cluster.get(system).downingProvider();

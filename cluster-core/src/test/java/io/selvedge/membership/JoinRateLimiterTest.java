@@ -20,10 +20,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class JoinRateLimiterTest {
-    private final JoinRateLimiter pace = new JoinRateLimiter();
+    private final JoinRateLimiter limiter = new JoinRateLimiter();
 
     @Test
-    void i4_whoAsksWithoutEndHoldsNobodyElseUp() {
+    void limitsJoinRequestsPerNode() {
         assertThat(allowed("100.71.0.12", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
         assertThat(allowed("100.71.0.13", 0)).isEqualTo(FloodLimits.CLUSTER_JOINS.burst());
         assertThat(allowed("100.71.0.12", 2)).isEqualTo(2);
@@ -31,29 +31,29 @@ class JoinRateLimiterTest {
     }
 
     @Test
-    void cloudNodesAskAsOftenAsTheyLike() {
+    void exemptsCloudNodes() {
         var cloud = IpAddress.parse("fd71::11");
-        pace.exempt(List.of(cloud));
+        limiter.exempt(List.of(cloud));
         assertThat(allowed(AkkaHost.of(cloud), 0)).isEqualTo(100);
     }
 
     @Test
-    void i4_theClustersOwnDaemonIsHeldToIt() {
+    void limitsJoinRequestsToClusterDaemon() {
         var config =
                 ConfigFactory.parseString(
                                 "akka { actor { provider = cluster, typed.library-extensions = [] }, remote.artery.canonical { hostname = 127.0.0.1, port = 0 } }")
                         .withFallback(ConfigFactory.defaultReference());
-        var system = ActorSystem.create("limited", new Mailboxes(_ -> {}).setup(config));
+        var system = ActorSystem.create("limited", new MailboxMonitor(_ -> {}).setup(config));
         try {
-            var asker = new TestKit(system);
+            var requester = new TestKit(system);
             var daemon = Cluster.get(system).clusterCore();
             for (int i = 0; i < 1_000; i++) {
-                daemon.tell(new InternalClusterAction.InitJoin(config), asker.getRef());
+                daemon.tell(new InternalClusterAction.InitJoin(config), requester.getRef());
             }
-            daemon.tell(new Identify("last"), asker.getRef());
+            daemon.tell(new Identify("last"), requester.getRef());
 
             int answers = 0;
-            while (!(asker.expectMsgClass(Duration.ofSeconds(30), Object.class)
+            while (!(requester.expectMsgClass(Duration.ofSeconds(30), Object.class)
                     instanceof ActorIdentity)) {
                 answers++;
             }
@@ -63,13 +63,13 @@ class JoinRateLimiterTest {
         }
     }
 
-    private long allowed(String host, int pauses) {
+    private long allowed(String host, int intervals) {
         long nanos =
                 Duration.ofSeconds(FloodLimits.CLUSTER_JOINS.seconds())
-                        .multipliedBy(pauses)
+                        .multipliedBy(intervals)
                         .toNanos();
         return IntStream.range(0, 100)
-                .filter(port -> pace.allows(new Address("akka", "selvedge", host, port), nanos))
+                .filter(port -> limiter.allows(new Address("akka", "selvedge", host, port), nanos))
                 .count();
     }
 }

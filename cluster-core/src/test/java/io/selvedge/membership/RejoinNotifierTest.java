@@ -11,24 +11,24 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RejoinNotifierTest {
-    private static final long AGAIN = RejoinNotifier.AGAIN.toNanos();
+    private static final long RESEND_NANOS = RejoinNotifier.RESEND_INTERVAL.toNanos();
 
-    private final RejoinNotifier summons = new RejoinNotifier();
+    private final RejoinNotifier notifier = new RejoinNotifier();
 
     @Test
-    void whoDoesNotComeIsCalledAgainButSeldom() {
-        assertThat(summons.due(edges(1), 0)).hasSize(1);
-        assertThat(summons.due(edges(1), AGAIN - 1)).isEmpty();
-        assertThat(summons.due(edges(1), AGAIN)).hasSize(1);
+    void notifiesEdgeAgainOnlyAfterInterval() {
+        assertThat(notifier.due(edges(1), 0)).hasSize(1);
+        assertThat(notifier.due(edges(1), RESEND_NANOS - 1)).isEmpty();
+        assertThat(notifier.due(edges(1), RESEND_NANOS)).hasSize(1);
     }
 
     @Test
-    void manyAreCalledInTurnsAndNobodyTwiceBeforeAllWere() {
-        var absent = edges(2 * RejoinNotifier.AT_ONCE);
-        var first = summons.due(absent, 0);
+    void notifiesAllEdgesInBatchesBeforeRepeating() {
+        var absent = edges(2 * RejoinNotifier.MAX_PER_ROUND);
+        var first = notifier.due(absent, 0);
 
-        assertThat(first).hasSize(RejoinNotifier.AT_ONCE);
-        assertThat(summons.due(absent, AGAIN))
+        assertThat(first).hasSize(RejoinNotifier.MAX_PER_ROUND);
+        assertThat(notifier.due(absent, RESEND_NANOS))
                 .hasSameSizeAs(first)
                 .doesNotContainAnyElementsOf(first);
     }

@@ -30,17 +30,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/**
- * Tests queries between nodes over real TLS on loopback.
- */
+/** Tests queries between nodes over real TLS on loopback. */
 @Tag("cluster")
 class RemoteQueryServiceIT {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private TestNodes nodes;
 
     @BeforeEach
     void open() {
-        nodes = new TestNodes(folder);
+        nodes = new TestNodes(directory);
     }
 
     @AfterEach
@@ -49,13 +47,13 @@ class RemoteQueryServiceIT {
     }
 
     @Test
-    void whoMayAskIsAnswered() throws IOException {
+    void answersOnlyAuthorizedNodes() throws IOException {
         var cloud = nodes.start(nodes.cloud(CLOUD1));
         var other = nodes.start(nodes.edge(EDGE2, "plant-b"));
         nodes.start(
                 nodes.edge(EDGE1, "plant-a"),
-                new RemoteQueryService(
-                        (asker, line) -> asker.equals(CLOUD1) ? asker + " sent " + line : ""));
+                new RemoteQueryService((requester, line) ->
+                        requester.equals(CLOUD1) ? requester + " sent " + line : ""));
         await().atMost(Duration.ofSeconds(30))
                 .ignoreExceptions()
                 .untilAsserted(
@@ -69,10 +67,10 @@ class RemoteQueryServiceIT {
     }
 
     @Test
-    void whoAskedIsNotLeftWaitingWhenThePlaneRestarts() throws IOException {
+    void failsPendingQueryWhenActorSystemRestarts() throws IOException {
         var cloud = nodes.start(nodes.cloud(CLOUD1));
         await().atMost(Duration.ofSeconds(30)).until(() -> !cloud.uptime().isZero());
-        var answer = cloud.ask(EDGE3, "hello", Duration.ofSeconds(5)).toCompletableFuture();
+        var answer = cloud.query(EDGE3, "hello", Duration.ofSeconds(5)).toCompletableFuture();
         cloud.kill();
         await().atMost(Duration.ofSeconds(20)).until(answer::isCompletedExceptionally);
     }
@@ -99,7 +97,7 @@ class RemoteQueryServiceIT {
         var supervisorLog = (Logger) LoggerFactory.getLogger("akka.actor.typed.Behavior$");
         var level = supervisorLog.getLevel();
         supervisorLog.setLevel(Level.ERROR);
-        try (var log = new LogCount()) {
+        try (var log = new ClusterLogCapture()) {
             for (var path : List.of("/user", "/user/*", "/system/cluster?*")) {
                 var actors = system.classicSystem().actorSelection(path);
                 actors.tell(42, ActorRef.noSender());
@@ -113,6 +111,6 @@ class RemoteQueryServiceIT {
     }
 
     private static String ask(AkkaClusterManager from, IpAddress node, int seconds) {
-        return from.ask(node, "hello", Duration.ofSeconds(seconds)).toCompletableFuture().join();
+        return from.query(node, "hello", Duration.ofSeconds(seconds)).toCompletableFuture().join();
     }
 }

@@ -18,7 +18,8 @@ class RemoteQueryServiceTest {
 
     @Test
     void sendsNoReplyForAnEmptyAnswer() {
-        var service = new RemoteQueryService((asker, line) -> asker.equals(CLOUD1) ? line : "");
+        var service =
+                new RemoteQueryService((requester, line) -> requester.equals(CLOUD1) ? line : "");
         var actor = BehaviorTestKit.create(service.behavior());
         actor.run(new Query(EDGE1, "denied", replies.getRef()));
         actor.run(new Query(CLOUD1, "allowed", replies.getRef()));
@@ -31,12 +32,12 @@ class RemoteQueryServiceTest {
         var release = new CompletableFuture<String>();
         var service = new RemoteQueryService((_, line) -> line + release.join());
         var actor = BehaviorTestKit.create(service.behavior());
-        for (int i = 0; i < RemoteQueryService.AT_ONCE; i++) {
+        for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
             actor.run(new Query(CLOUD1, "accepted", replies.getRef()));
         }
         actor.run(new Query(CLOUD1, "dropped", replies.getRef()));
         release.complete("");
-        for (int i = 0; i < RemoteQueryService.AT_ONCE; i++) {
+        for (int i = 0; i < RemoteQueryService.MAX_CONCURRENT; i++) {
             await().until(replies::hasMessages);
             assertThat(replies.receiveMessage()).isEqualTo("accepted");
         }

@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Starts Akka cluster nodes in one JVM. Each node has its own loopback address, and all use the same free port.
+ * Starts Akka cluster nodes in one JVM. Each node has its own loopback address, and all use the
+ * same free port.
  */
 final class TestNodes implements AutoCloseable {
     static final IpAddress CLOUD1 = IpAddress.parse("127.0.77.10");
@@ -37,17 +38,18 @@ final class TestNodes implements AutoCloseable {
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /**
-     * The issue time of certificates. It is far in the future, to verify that validity dates never prevent a connection.
+     * The issue time of certificates. It is far in the future, to verify that validity dates never
+     * prevent a connection.
      */
     private static final Instant ISSUED = Instant.parse("2126-11-22T12:00:00Z");
 
     final CertificateAuthority authority = newAuthority();
     final int port = freePort();
-    private final Path folder;
-    private final List<AkkaClusterManager> planes = new ArrayList<>();
+    private final Path directory;
+    private final List<AkkaClusterManager> managers = new ArrayList<>();
 
-    TestNodes(Path folder) {
-        this.folder = folder;
+    TestNodes(Path directory) {
+        this.directory = directory;
     }
 
     static CertificateAuthority newAuthority() {
@@ -66,38 +68,39 @@ final class TestNodes implements AutoCloseable {
         return settings(address, site, Role.EDGE, stores);
     }
 
-    TlsStores stores(CertificateAuthority by, IpAddress inCertificate) throws IOException {
+    TlsStores stores(CertificateAuthority issuer, IpAddress certifiedAddress) throws IOException {
         var keys = IkeKeys.generate(RANDOM);
-        var holder = new CertificateAuthority.Holder("test", "node", inCertificate);
-        var certificate = by.issue(holder, keys.ikeKey(), ISSUED, RANDOM);
-        var identity = new TlsIdentity(keys.privateKey(), certificate, by.certificate());
-        return TlsStores.write(Files.createTempDirectory(folder, "node"), identity, RANDOM);
+        var holder = new CertificateAuthority.Holder("test", "node", certifiedAddress);
+        var certificate = issuer.issue(holder, keys.ikeKey(), ISSUED, RANDOM);
+        var identity = new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
+        return TlsStores.write(Files.createTempDirectory(directory, "node"), identity, RANDOM);
     }
 
     AkkaClusterManager start(ClusterSettings settings) {
         return start(settings, () -> true);
     }
 
-    AkkaClusterManager start(ClusterSettings settings, ReachableNodes inReach) {
-        return start(settings, inReach, ClusterComponent.NONE);
+    AkkaClusterManager start(ClusterSettings settings, ReachableNodes reachable) {
+        return start(settings, reachable, ClusterComponent.NONE);
     }
 
-    AkkaClusterManager start(ClusterSettings settings, ClusterComponent tenant) {
-        return start(settings, () -> true, tenant);
+    AkkaClusterManager start(ClusterSettings settings, ClusterComponent component) {
+        return start(settings, () -> true, component);
     }
 
     AkkaClusterManager start(
-            ClusterSettings settings, ReachableNodes inReach, ClusterComponent tenant) {
-        var plane = AkkaClusterManager.start(settings, TIMINGS, inReach, tenant);
-        planes.add(plane);
-        return plane;
+            ClusterSettings settings, ReachableNodes reachable, ClusterComponent component) {
+        var manager = AkkaClusterManager.start(settings, TIMINGS, reachable, component);
+        managers.add(manager);
+        return manager;
     }
 
     /**
-     * Returns the address and status of each member that the manager sees. Unreachable members are in parentheses.
+     * Returns the address and status of each member that the manager sees. Unreachable members are
+     * in parentheses.
      */
-    static List<String> seenBy(AkkaClusterManager plane) {
-        return plane.members().stream()
+    static List<String> seenBy(AkkaClusterManager manager) {
+        return manager.members().stream()
                 .map(member -> {
                     var host = member.address().substring(0, member.address().indexOf(':'));
                     var text = host + " " + member.status();
@@ -109,7 +112,7 @@ final class TestNodes implements AutoCloseable {
 
     @Override
     public void close() {
-        planes.forEach(AkkaClusterManager::close);
+        managers.forEach(AkkaClusterManager::close);
     }
 
     private ClusterSettings settings(
@@ -125,11 +128,9 @@ final class TestNodes implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts a cloud node that has tunnels to the given edges.
-     */
+    /** Starts a cloud node that has tunnels to the given edges. */
     AkkaClusterManager startCloud(List<IpAddress> edges) throws IOException {
-        var plane =
+        var manager =
                 start(
                         cloud(CLOUD1),
                         new ReachableNodes() {
@@ -143,7 +144,7 @@ final class TestNodes implements AutoCloseable {
                                 return edges;
                             }
                         });
-        plane.update(List.of(CLOUD1));
-        return plane;
+        manager.update(List.of(CLOUD1));
+        return manager;
     }
 }

@@ -12,24 +12,22 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 
-/**
- * Tests that the backoff delay doubles up to its maximum.
- */
+/** Tests that the backoff delay doubles up to its maximum. */
 class BackoffProperties {
     @Property
-    void eachPauseIsTwiceTheOneBeforeOrTheLongest(
+    void doublesDelayUpToMaximum(
             @ForAll @LongRange(min = 1) long min, @ForAll @LongRange(min = 0) long more) {
         var first = Duration.ofNanos(min);
-        var longest = first.plusNanos(more);
-        var backoff = Backoff.between(first, longest);
+        var max = first.plusNanos(more);
+        var backoff = Backoff.between(first, max);
         assertThat(backoff.pause()).isEqualTo(first);
         for (int failures = 0; failures < 70; failures++) {
             var twice = backoff.pause().multipliedBy(2);
             backoff = backoff.doubled();
-            assertThat(backoff.pause()).isEqualTo(twice.compareTo(longest) < 0 ? twice : longest);
+            assertThat(backoff.pause()).isEqualTo(twice.compareTo(max) < 0 ? twice : max);
         }
-        assertThat(backoff.pause()).isEqualTo(longest);
-        assertThat(backoff.reset()).isEqualTo(Backoff.between(first, longest));
+        assertThat(backoff.pause()).isEqualTo(max);
+        assertThat(backoff.reset()).isEqualTo(Backoff.between(first, max));
     }
 
     @Property
@@ -45,17 +43,17 @@ class BackoffProperties {
     }
 
     @Example
-    void theLongestPauseMayBeForEver() {
-        var ever = Duration.ofSeconds(Long.MAX_VALUE);
+    void doesNotOverflowWithHugeMaximum() {
+        var huge = Duration.ofSeconds(Long.MAX_VALUE);
         var pauses =
-                Stream.iterate(Backoff.between(Duration.ofSeconds(1), ever), Backoff::doubled)
+                Stream.iterate(Backoff.between(Duration.ofSeconds(1), huge), Backoff::doubled)
                         .limit(65)
                         .map(Backoff::pause);
-        assertThat(pauses).isSorted().endsWith(ever);
+        assertThat(pauses).isSorted().endsWith(huge);
     }
 
     @Example
-    void noPauseAtAllIsRefused() {
+    void rejectsZeroMinimumAndMaximumBelowMinimum() {
         var second = Duration.ofSeconds(1);
         assertThatThrownBy(() -> Backoff.between(Duration.ZERO, second))
                 .hasMessageContaining("0 < min");

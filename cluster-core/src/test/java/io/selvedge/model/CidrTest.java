@@ -17,7 +17,7 @@ class CidrTest {
         "fd00:8::/48, 64, 65535, fd00:8:0:ffff::/64",
         "fd00:8::/48, 120, 256, fd00:8::1:0/120"
     })
-    void isCutIntoBlocks(String cidr, int length, long index, String block) {
+    void splitsIntoBlocks(String cidr, int length, long index, String block) {
         var whole = Cidr.parse(cidr);
 
         assertThat(whole.block(length, index)).isEqualTo(Cidr.parse(block));
@@ -26,16 +26,16 @@ class CidrTest {
 
     @ParameterizedTest
     @CsvSource({"10.8.0.0/16, 24, 256", "10.8.0.0/16, 24, -1", "10.8.0.0/16, 15, 0"})
-    void hasNoBlockOutside(String cidr, int length, long index) {
+    void rejectsBlockOutsidePrefix(String cidr, int length, long index) {
         assertThatThrownBy(() -> Cidr.parse(cidr).block(length, index))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @ParameterizedTest
     @CsvSource({"10.8.0.0/16, 70000, false", "100.64.0.0/10, 4194303, true"})
-    void countsItsAddresses(String cidr, long index, boolean has) {
+    void indexesOnlyAddressesInsidePrefix(String cidr, long index, boolean inRange) {
         var whole = Cidr.parse(cidr);
-        if (has) {
+        if (inRange) {
             assertThat(whole.index(whole.address(index))).isEqualTo(index);
         } else {
             assertThatThrownBy(() -> whole.address(index))

@@ -13,27 +13,27 @@ class DataBudgetTest {
     private static final LocalDate DAY = LocalDate.parse("2027-01-14");
 
     private final DataBudget budget = new DataBudget(1_000, 15);
-    private final Usage some =
+    private final Usage usage =
             budget.after(budget.first(new Reading("a", 5_000), DAY), new Reading("a", 5_600), DAY);
 
     @Test
-    void o9_itCountsOnOverABoot() {
-        assertThat(some.bytes()).isEqualTo(600);
-        assertThat(budget.isSpent(some)).isFalse();
-        assertThat(budget.isSpent(budget.after(some, new Reading("b", 400), DAY))).isTrue();
-        assertThat(budget.after(some, new Reading("b", 5_700), DAY).bytes()).isEqualTo(6_300);
+    void accumulatesUsageAcrossReboot() {
+        assertThat(usage.bytes()).isEqualTo(600);
+        assertThat(budget.isExhausted(usage)).isFalse();
+        assertThat(budget.isExhausted(budget.after(usage, new Reading("b", 400), DAY))).isTrue();
+        assertThat(budget.after(usage, new Reading("b", 5_700), DAY).bytes()).isEqualTo(6_300);
     }
 
     @Test
-    void o9_itRenewsOnItsDayAndNotByAClockThatWasNotSet() {
-        assertThat(budget.after(some, new Reading("a", 5_610), DAY.plusDays(1)))
+    void resetsOnResetDayButNotWhenClockIsUnset() {
+        assertThat(budget.after(usage, new Reading("a", 5_610), DAY.plusDays(1)))
                 .returns(10L, Usage::bytes)
                 .returns(DAY.plusDays(1), Usage::since);
         assertThat(
                         budget.after(
-                                budget.after(some, some.last(), DAY.minusMonths(3)),
-                                some.last(),
+                                budget.after(usage, usage.last(), DAY.minusMonths(3)),
+                                usage.last(),
                                 DAY))
-                .isEqualTo(some);
+                .isEqualTo(usage);
     }
 }

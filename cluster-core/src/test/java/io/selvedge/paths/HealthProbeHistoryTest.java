@@ -11,66 +11,64 @@ import org.junit.jupiter.api.Test;
 class HealthProbeHistoryTest {
     private static final IpAddress PEER = IpAddress.parse("10.244.2.254");
 
-    private final HealthProbeHistory proofs = new HealthProbeHistory();
+    private final HealthProbeHistory history = new HealthProbeHistory();
 
     @Test
-    void nothingIsKnownBeforeTheFirstAnswer() {
-        assertThat(proofs.of(PEER, 10)).isEqualTo(HealthProbeHistory.Proof.NONE);
-        proofs.missed(PEER, 1);
-        assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.UNKNOWN);
-        proofs.answered(PEER, 2);
-        assertThat(proofs.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.Proof(Health.CARRIES, 2, 0));
+    void isUnknownBeforeFirstReply() {
+        assertThat(history.of(PEER, 10)).isEqualTo(HealthProbeHistory.ProbeSummary.NONE);
+        history.missed(PEER, 1);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.UNKNOWN);
+        history.answered(PEER, 2);
+        assertThat(history.of(PEER, 10))
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.HEALTHY, 2, 0));
     }
 
     @Test
-    void fourMissedInARowAreDeadAndOneAnswerBeginsAnew() {
-        proofs.answered(PEER, 0);
-        for (int i = 1; i < HealthProbeHistory.MISSED_DEAD; i++) {
-            proofs.missed(PEER, i);
-            assertThat(proofs.of(PEER, i).health()).isNotEqualTo(Health.DEAD);
+    void isDownAfterFourLossesAndRecoversOnOneReply() {
+        history.answered(PEER, 0);
+        for (int i = 1; i < HealthProbeHistory.DOWN_THRESHOLD; i++) {
+            history.missed(PEER, i);
+            assertThat(history.of(PEER, i).health()).isNotEqualTo(Health.DOWN);
         }
-        proofs.missed(PEER, 9);
-        assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.DEAD);
-        assertThat(proofs.of(PEER, 10).provenAt()).isZero();
-        proofs.answered(PEER, 10);
-        assertThat(proofs.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.Proof(Health.CARRIES, 10, 0));
+        history.missed(PEER, 9);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.DOWN);
+        assertThat(history.of(PEER, 10).lastReplyAt()).isZero();
+        history.answered(PEER, 10);
+        assertThat(history.of(PEER, 10))
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.HEALTHY, 10, 0));
     }
 
     @Test
-    void aWayThatLosesSomeIsDegradedUntilTheyAreLongAgo() {
-        for (int i = 0; i < 2 * HealthProbeHistory.MISSED_DEGRADED; i++) {
+    void isDegradedUntilLossesLeaveWindow() {
+        for (int i = 0; i < 2 * HealthProbeHistory.DEGRADED_THRESHOLD; i++) {
             if (i % 2 == 0) {
-                proofs.answered(PEER, i);
+                history.answered(PEER, i);
             } else {
-                proofs.missed(PEER, i);
+                history.missed(PEER, i);
             }
         }
-        proofs.answered(PEER, 9);
-        assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.DEGRADED);
-        for (int i = 0; i < HealthProbeHistory.REMEMBERED; i++) {
-            proofs.answered(PEER, i);
+        history.answered(PEER, 9);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.DEGRADED);
+        for (int i = 0; i < HealthProbeHistory.WINDOW_SIZE; i++) {
+            history.answered(PEER, i);
         }
-        assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.CARRIES);
+        assertThat(history.of(PEER, 10).health()).isEqualTo(Health.HEALTHY);
     }
 
-    /**
-     * The prober may have exited, so missing results give no information about the path.
-     */
+    /** The prober may have exited, so missing results give no information about the path. */
     @Test
-    void withoutNewsNothingIsKnown() {
-        proofs.answered(PEER, 0);
-        assertThat(proofs.of(PEER, HealthProbeHistory.SILENT_MILLIS).health())
-                .isEqualTo(Health.CARRIES);
-        assertThat(proofs.of(PEER, HealthProbeHistory.SILENT_MILLIS + 1))
-                .isEqualTo(new HealthProbeHistory.Proof(Health.UNKNOWN, 0, 0));
+    void isUnknownWhenResultsAreStale() {
+        history.answered(PEER, 0);
+        assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS).health())
+                .isEqualTo(Health.HEALTHY);
+        assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS + 1))
+                .isEqualTo(new HealthProbeHistory.ProbeSummary(Health.UNKNOWN, 0, 0));
     }
 
     @Test
-    void whoIsAskedNoMoreIsForgotten() {
-        proofs.answered(PEER, 1);
-        proofs.retain(Set.of());
-        assertThat(proofs.of(PEER, 10)).isEqualTo(HealthProbeHistory.Proof.NONE);
+    void forgetsPeerThatIsNoLongerProbed() {
+        history.answered(PEER, 1);
+        history.retain(Set.of());
+        assertThat(history.of(PEER, 10)).isEqualTo(HealthProbeHistory.ProbeSummary.NONE);
     }
 }

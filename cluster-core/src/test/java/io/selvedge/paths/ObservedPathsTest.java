@@ -21,7 +21,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the matching of IKE SAs to planned connections. An initiator often applies a new plan before its responder, whose daemon then accepts the tunnel under the previous connection. Both ends then have the same tunnel under different names.
+ * Tests the matching of IKE SAs to planned connections. An initiator often applies a new plan
+ * before its responder, whose daemon then accepts the tunnel under the previous connection. Both
+ * ends then have the same tunnel under different names.
  */
 class ObservedPathsTest {
     private static final Plan INITIATOR = plan(1);
@@ -36,36 +38,37 @@ class ObservedPathsTest {
     }
 
     @Test
-    void aTunnelUnderAFormerNameIsTheOneThatIsPlanned() {
+    void matchesTunnelWithPreviousNameToPlannedConnection() {
         var planned = connection(RESPONDER, 1);
-        var former = association(planned, Fabrics.underlay(1), planned.remoteSelectors());
-        assertThat(adopted(RESPONDER, former).connection()).isEqualTo(planned.name());
+        var previous = sa(planned, Fabrics.underlay(1), planned.remoteSelectors());
+        assertThat(matched(RESPONDER, previous).connection()).isEqualTo(planned.name());
     }
 
     @Test
-    void whatCarriesSomethingElseIsNot() {
+    void doesNotMatchTunnelWithDifferentSelectors() {
         var planned = connection(RESPONDER, 1);
         var less = new TreeSet<>(List.of(planned.remoteSelectors().getLast()));
-        var narrower = association(planned, Fabrics.underlay(1), less);
-        assertThat(adopted(RESPONDER, narrower)).isEqualTo(narrower);
+        var narrower = sa(planned, Fabrics.underlay(1), less);
+        assertThat(matched(RESPONDER, narrower)).isEqualTo(narrower);
     }
 
     /**
-     * The peer has moved. A tunnel to its old address may still be established, but passes no traffic.
+     * The peer has moved. A tunnel to its old address may still be established, but passes no
+     * traffic.
      */
     @Test
-    void anInitiatorAdoptsNoTunnelToAnotherPlace() {
+    void initiatorDoesNotMatchTunnelToDifferentAddress() {
         var planned = connection(INITIATOR, 2);
         var all = planned.remoteSelectors();
-        var there = association(planned, Fabrics.underlay(2), all);
-        assertThat(adopted(INITIATOR, there).connection()).isEqualTo(planned.name());
-        var elsewhere = association(planned, IpAddress.parse("203.0.113.7"), all);
-        assertThat(adopted(INITIATOR, elsewhere)).isEqualTo(elsewhere);
+        var atPlannedAddress = sa(planned, Fabrics.underlay(2), all);
+        assertThat(matched(INITIATOR, atPlannedAddress).connection()).isEqualTo(planned.name());
+        var elsewhere = sa(planned, IpAddress.parse("203.0.113.7"), all);
+        assertThat(matched(INITIATOR, elsewhere)).isEqualTo(elsewhere);
     }
 
-    private static IkeSa adopted(Plan plan, IkeSa association) {
-        return new ObservedPaths(List.of(), List.of(association), new TreeSet<>())
-                .adoptedBy(plan)
+    private static IkeSa matched(Plan plan, IkeSa sa) {
+        return new ObservedPaths(List.of(), List.of(sa), new TreeSet<>())
+                .matchedTo(plan)
                 .of(PeerPlan.Daemon.DIRECT)
                 .getFirst();
     }
@@ -76,20 +79,23 @@ class ObservedPathsTest {
     }
 
     /**
-     * Returns an IKE SA that has the same keys as the given connection, but a different connection name.
+     * Returns an IKE SA that has the same keys as the given connection, but a different connection
+     * name.
      */
-    private static IkeSa association(Connection now, IpAddress remote, SortedSet<Cidr> carried) {
-        var name = now.name().substring(0, now.name().length() - 16) + "0123456789abcdef";
+    private static IkeSa sa(Connection current, IpAddress remote, SortedSet<Cidr> remoteSelectors) {
+        var name = current.name().substring(0, current.name().length() - 16) + "0123456789abcdef";
         return new IkeSa(
                 3,
                 name,
-                now.remoteId(),
+                current.remoteId(),
                 IkeSa.State.ESTABLISHED,
-                now.initiator(),
+                current.initiator(),
                 IpAddress.parse("192.0.2.1"),
                 remote,
                 4500,
                 Duration.ofSeconds(9),
-                List.of(new IkeSa.Child(4, now.localSelectors(), carried, "c1", "c2", 5, 5)));
+                List.of(
+                        new IkeSa.Child(
+                                4, current.localSelectors(), remoteSelectors, "c1", "c2", 5, 5)));
     }
 }

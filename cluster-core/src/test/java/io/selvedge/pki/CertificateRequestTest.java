@@ -16,13 +16,13 @@ class CertificateRequestTest {
     private final Bytes request = CertificateRequest.make("beijing", "edge1", keys);
 
     @Test
-    void saysWhoAsksForWhichKey() {
+    void roundTripsClusterNodeAndKey() {
         assertThat(CertificateRequest.read(request))
                 .isEqualTo(new CertificateRequest("beijing", "edge1", keys.ikeKey()));
     }
 
     @Test
-    void othersReadItToo() throws Exception {
+    void isValidPkcs10ForBouncyCastle() throws Exception {
         var verifier = new JcaContentVerifierProviderBuilder().build(keys.publicKey());
         var read = new PKCS10CertificationRequest(request.toArray());
         assertThat(read.isSignatureValid(verifier)).isTrue();
@@ -30,7 +30,7 @@ class CertificateRequestTest {
     }
 
     @Test
-    void anyOtherByteIsRefused() {
+    void rejectsAnyModifiedByte() {
         for (int i = 0; i < request.size(); i++) {
             byte[] changed = request.toArray();
             changed[i] ^= 1;

@@ -39,7 +39,7 @@ class PkiTest {
             CertificateAuthority.create("beijing", NOW, random);
 
     @Test
-    void aRecordKeySurvivesPemAndVerifiesWhatThePrivateKeySigned() throws Exception {
+    void recordKeyRoundTripsThroughPemAndVerifiesSignature() throws Exception {
         var keys = RecordKeys.generate(random);
         var reread = RecordKeys.fromPem(keys.toPem());
         assertThat(reread.recordKey()).isEqualTo(keys.recordKey());
@@ -55,7 +55,7 @@ class PkiTest {
     }
 
     @Test
-    void anIkeKeySurvivesPem() {
+    void ikeKeyRoundTripsThroughPem() {
         var keys = IkeKeys.generate(random);
         assertThat(IkeKeys.fromPem(keys.toPem()).ikeKey()).isEqualTo(keys.ikeKey());
         assertThat(keys.ikeKey().spki().size()).isEqualTo(91);
@@ -63,7 +63,7 @@ class PkiTest {
     }
 
     @Test
-    void aKeyOfTheOtherKindIsRefused() {
+    void rejectsKeyOfWrongAlgorithm() {
         var ike = IkeKeys.generate(random).toPem();
         var record = RecordKeys.generate(random).toPem();
         assertThatThrownBy(() -> RecordKeys.fromPem(ike)).hasMessageContaining("Ed25519");
@@ -72,13 +72,13 @@ class PkiTest {
     }
 
     @Test
-    void secretsStayOutOfToString() {
+    void toStringOmitsPrivateKey() {
         var keys = RecordKeys.generate(random);
         assertThat(keys).hasToString("RecordKeys[" + keys.recordKey() + "]");
     }
 
     @Test
-    void aNodesCertificateCarriesItsIkeKeyNameAddressAndPurposes() throws Exception {
+    void nodeCertificateContainsKeyNameAddressAndUsages() throws Exception {
         var keys = IkeKeys.generate(random);
         var certificate = authority.issue(EDGE1, keys.ikeKey(), NOW, random);
 
@@ -93,14 +93,14 @@ class PkiTest {
     }
 
     @Test
-    void aDateEndsNoCertificate() throws Exception {
+    void certificateNeverExpires() throws Exception {
         var certificate = authority.issue(EDGE1, IkeKeys.generate(random).ikeKey(), NOW, random);
         validate(certificate, authority, NOW.plus(Duration.ofDays(365 * 100)));
         validate(certificate, authority, NOW.minus(Duration.ofHours(23)));
     }
 
     @Test
-    void anotherAuthorityDoesNotVouchForIt() {
+    void certificateIsInvalidUnderAnotherCa() {
         var other = CertificateAuthority.create("beijing", NOW, random);
         var certificate = authority.issue(EDGE1, IkeKeys.generate(random).ikeKey(), NOW, random);
         assertThatThrownBy(() -> validate(certificate, other, NOW))
@@ -108,7 +108,7 @@ class PkiTest {
     }
 
     @Test
-    void theStoresHoldKeyChainAndAuthority() throws Exception {
+    void storesContainKeyChainAndCaCertificate() throws Exception {
         var keys = IkeKeys.generate(random);
         var certificate = authority.issue(EDGE1, keys.ikeKey(), NOW, random);
         var identity = new TlsIdentity(keys.privateKey(), certificate, authority.certificate());
@@ -130,10 +130,10 @@ class PkiTest {
         return store;
     }
 
-    private static void validate(X509Certificate leaf, CertificateAuthority by, Instant at)
+    private static void validate(X509Certificate leaf, CertificateAuthority issuer, Instant at)
             throws Exception {
         var path = CertificateFactory.getInstance("X.509").generateCertPath(List.of(leaf));
-        var parameters = new PKIXParameters(Set.of(new TrustAnchor(by.certificate(), null)));
+        var parameters = new PKIXParameters(Set.of(new TrustAnchor(issuer.certificate(), null)));
         parameters.setRevocationEnabled(false);
         parameters.setDate(Date.from(at));
         CertPathValidator.getInstance("PKIX").validate(path, parameters);

@@ -18,31 +18,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests planning when the cloud nodes use another CNI plugin.
- */
+/** Tests planning when the cloud nodes use another CNI plugin. */
 class CloudPlannerTest {
 
     private static final String ROUTE = "edge 10.0.2.0/24 via 10.0.0.0 dev flannel.1 src 10.0.1.1";
-    private static final String NOWHERE = "edge 10.0.2.0/24 unreachable";
+    private static final String UNREACHABLE = "edge 10.0.2.0/24 unreachable";
 
-    private final View view = BesideFlannel.view(2);
+    private final View view = FlannelFabric.view(2);
 
     @Test
-    void edgesAreBehindWhatLeadsToTheConnectorWhileThatAnswers() {
+    void routesEdgesViaConnectorWhileItResponds() {
         var plan = plan(1, view);
-        assertThat(BesideFlannel.HOST.routed(plan, Set.of()).ip())
+        assertThat(FlannelFabric.HOST.withEdgeRoutes(plan, Set.of()).ip())
                 .containsKey(ROUTE)
-                .doesNotContainKey(NOWHERE);
-        assertThat(BesideFlannel.HOST.routed(plan, Set.of(IpAddress.parse("10.0.0.1"))).ip())
-                .containsKey(NOWHERE)
+                .doesNotContainKey(UNREACHABLE);
+        assertThat(
+                        FlannelFabric.HOST
+                                .withEdgeRoutes(plan, Set.of(IpAddress.parse("10.0.0.1")))
+                                .ip())
+                .containsKey(UNREACHABLE)
                 .doesNotContainKey(ROUTE);
-        assertThat(HostNetwork.UNKNOWN.routed(plan, Set.of()).ip()).containsKey(NOWHERE);
+        assertThat(HostNetwork.UNKNOWN.withEdgeRoutes(plan, Set.of()).ip())
+                .containsKey(UNREACHABLE);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 9})
-    void theCloudsOwnPodsAndServicesAreLeftAloneWithAGrantAndWithout(int node) {
+    void leavesCloudPodsAndServicesUnmanagedWithOrWithoutGrant(int node) {
         var plan = plan(node, view);
         assertThat(plan.cni()).isEmpty();
         assertThat(plan.ip().keySet()).noneMatch(key -> key.matches("(bridge|probe|route) .*"));
@@ -51,54 +53,55 @@ class CloudPlannerTest {
     }
 
     @Test
-    void aCloudAgentsTunnelIsForControlAlone() {
-        var here =
+    void cloudAgentTunnelCoversOnlyFabricAddresses() {
+        var onAgent =
                 Objects.requireNonNull(plan(1, view).peers().firstEntry().getValue().connection());
-        var there =
+        var onConnector =
                 Objects.requireNonNull(plan(0, view).peers().firstEntry().getValue().connection());
-        assertThat(here.remoteSelectors())
-                .isEqualTo(there.localSelectors())
+        assertThat(onAgent.remoteSelectors())
+                .isEqualTo(onConnector.localSelectors())
                 .containsExactly(Cidr.parse("100.71.0.0/16"));
-        assertThat(here.localSelectors())
-                .isEqualTo(there.remoteSelectors())
+        assertThat(onAgent.localSelectors())
+                .isEqualTo(onConnector.remoteSelectors())
                 .containsExactly(Fabrics.fabricAddress(1).asCidr());
     }
 
     @Test
-    void anEdgeThatIsClosedToTheCloudIsSoAtEachOfThree() {
-        var closed = view.update(BesideFlannel.regranted(2, BesideFlannel.pods(2), true));
+    void enforcesCloudIsolationOnEdgeConnectorAndAgent() {
+        var isolated = view.update(FlannelFabric.regranted(2, FlannelFabric.pods(2), true));
         assertThat(plan(2, view).filter()).containsKey("pair 10.0.2.0/24 10.0.0.0/23");
-        assertThat(plan(2, closed).filter().keySet())
+        assertThat(plan(2, isolated).filter().keySet())
                 .filteredOn(key -> key.startsWith("pair"))
                 .containsExactly("pair 10.0.2.0/24 10.0.2.0/24");
-        assertThat(plan(0, closed).filter())
+        assertThat(plan(0, isolated).filter())
                 .containsKeys("cluster 10.0.2.0/24", "open 10.0.3.0/24")
                 .doesNotContainKey("open 10.0.2.0/24");
-        assertThat(BesideFlannel.HOST.routed(plan(1, closed), Set.of()).ip()).containsKey(NOWHERE);
-        assertThat(plan(2, closed).relay().keySet())
+        assertThat(FlannelFabric.HOST.withEdgeRoutes(plan(1, isolated), Set.of()).ip())
+                .containsKey(UNREACHABLE);
+        assertThat(plan(2, isolated).relay().keySet())
                 .as("the edge keeps its tunnel")
                 .isEqualTo(plan(2, view).relay().keySet());
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
-    void aStandingPlanFollows(int node) {
-        var standing = new IncrementalPlanner(Fabrics.subject(node), BesideFlannel.DEFAULTS);
-        var now = view;
+    void incrementalPlanMatchesFullPlan(int node) {
+        var planner = new IncrementalPlanner(Fabrics.subject(node), FlannelFabric.DEFAULTS);
+        var current = view;
         for (var change :
                 List.of(
-                        BesideFlannel.regranted(2, BesideFlannel.pods(7), false),
-                        BesideFlannel.regranted(3, BesideFlannel.pods(2), true),
+                        FlannelFabric.regranted(2, FlannelFabric.pods(7), false),
+                        FlannelFabric.regranted(3, FlannelFabric.pods(2), true),
                         Map.<Scope, List<DecodedRecord>>of(
                                 new Scope.OfNode(Fabrics.subject(0)), List.of()))) {
-            assertThat(standing.next(now)).isSameAs(standing.next(now));
-            now = now.update(change);
-            assertThat(standing.next(now)).isEqualTo(plan(node, now));
+            assertThat(planner.next(current)).isSameAs(planner.next(current));
+            current = current.update(change);
+            assertThat(planner.next(current)).isEqualTo(plan(node, current));
         }
     }
 
     @Test
-    void mergedPrefixesHoldTheSameAddresses() {
+    void mergedPrefixesCoverSameAddresses() {
         var prefixes =
                 Stream.of(
                                 "10.0.1.0/24",
@@ -119,6 +122,6 @@ class CloudPlannerTest {
     }
 
     private static Plan plan(int node, View view) {
-        return Planner.plan(Fabrics.subject(node), view, BesideFlannel.DEFAULTS);
+        return Planner.plan(Fabrics.subject(node), view, FlannelFabric.DEFAULTS);
     }
 }

@@ -25,7 +25,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Builds the records of test fabrics. Node 0 is the connector, and the other nodes are edges. The records are unsigned and are treated as verified.
+ * Builds the records of test fabrics. Node 0 is the connector, and the other nodes are edges. The
+ * records are unsigned and are treated as verified.
  */
 public final class Fabrics {
     public static final RecordKey AUTHORITY = key(255);
@@ -43,23 +44,19 @@ public final class Fabrics {
                     false,
                     List.of());
 
-    private final List<DecodedRecord> statements = new ArrayList<>();
+    private final List<DecodedRecord> records = new ArrayList<>();
     private final Map<String, SortedSet<Integer>> communities = new TreeMap<>();
     private final Map<Integer, SortedSet<Integer>> backbone = new TreeMap<>();
     private long sequence;
 
-    /**
-     * The type of an edge's attachment to the underlay network.
-     */
+    /** The type of an edge's attachment to the underlay network. */
     public enum Attachment {
         NATED,
         PUBLIC,
         ANNOTATED
     }
 
-    /**
-     * The number, site and attachment of a node to create.
-     */
+    /** The number, site and attachment of a node to create. */
     public record NodeShape(int number, String site, Attachment attachment) {}
 
     public static Subject subject(int number) {
@@ -93,14 +90,16 @@ public final class Fabrics {
     }
 
     /**
-     * Returns the address octet of a node. Nodes from 255 up share one octet, so a fabric may contain only one of them.
+     * Returns the address octet of a node. Nodes from 255 up share one octet, so a fabric may
+     * contain only one of them.
      */
     private static int octet(int number) {
         return Math.min(number, 255);
     }
 
     /**
-     * Returns the records of a fabric with the given edges and Communities. Members are given as node numbers.
+     * Returns the records of a fabric with the given edges and Communities. Members are given as
+     * node numbers.
      */
     public static List<DecodedRecord> of(
             Collection<NodeShape> edges, Map<String, ? extends Collection<Integer>> communities) {
@@ -108,7 +107,8 @@ public final class Fabrics {
     }
 
     /**
-     * Returns the records of a fabric that also has a backbone, given as the peer numbers in each node's grant.
+     * Returns the records of a fabric that also has a backbone, given as the peer numbers in each
+     * node's grant.
      */
     public static List<DecodedRecord> of(
             Collection<NodeShape> edges,
@@ -116,105 +116,102 @@ public final class Fabrics {
             Map<Integer, ? extends Collection<Integer>> backbone) {
         var fabric = new Fabrics();
         backbone.forEach((node, peers) -> fabric.backbone.put(node, new TreeSet<>(peers)));
-        communities.forEach((name, who) -> fabric.communities.put(name, new TreeSet<>(who)));
+        communities.forEach(
+                (name, numbers) -> fabric.communities.put(name, new TreeSet<>(numbers)));
         fabric.settings();
         fabric.node(new NodeShape(0, "cloud", Attachment.ANNOTATED), true);
         edges.forEach(edge -> fabric.node(edge, false));
         fabric.communities.forEach(fabric::community);
-        return fabric.statements;
+        return fabric.records;
     }
 
-    /**
-     * Returns a copy of the records in which the connectors run IKE workers.
-     */
-    public static List<DecodedRecord> withWorkers(List<DecodedRecord> statements) {
-        return statements.stream()
-                .map(said ->
-                        said.payload() instanceof Payload.FabricSettings was
-                                ? new DecodedRecord(said.header(), withWorkers(was))
-                                : said)
+    /** Returns a copy of the records in which the connectors run IKE workers. */
+    public static List<DecodedRecord> withWorkers(List<DecodedRecord> records) {
+        return records.stream()
+                .map(record ->
+                        record.payload() instanceof Payload.FabricSettings original
+                                ? new DecodedRecord(record.header(), withWorkers(original))
+                                : record)
                 .toList();
     }
 
-    private static Payload withWorkers(Payload.FabricSettings was) {
+    private static Payload withWorkers(Payload.FabricSettings original) {
         return new Payload.FabricSettings(
-                was.cluster(),
-                was.clusterCidrs(),
-                was.serviceCidrs(),
-                was.fabricCidr(),
-                was.connectors(),
-                was.mtu(),
-                was.lanKey(),
-                was.cloud(),
-                new ConnectorPorts(was.ports().udp(), was.ports().tcp(), true));
+                original.cluster(),
+                original.clusterCidrs(),
+                original.serviceCidrs(),
+                original.fabricCidr(),
+                original.connectors(),
+                original.mtu(),
+                original.lanKey(),
+                original.cloud(),
+                new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true));
     }
 
     /**
-     * Returns a copy of the records in which the given edge is a second connector, and all connectors accept TCP on port 443.
+     * Returns a copy of the records in which the given edge is a second connector, and all
+     * connectors accept TCP on port 443.
      */
-    public static List<DecodedRecord> withConnector(int number, List<DecodedRecord> statements) {
-        return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), statements).stream()
-                .map(said ->
+    public static List<DecodedRecord> withConnector(int number, List<DecodedRecord> records) {
+        return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), records).stream()
+                .map(record ->
                         new DecodedRecord(
-                                said.header(),
-                                switch (said.payload()) {
-                                    case Payload.FabricSettings was -> {
-                                        var connectors = new TreeMap<>(was.connectors());
+                                record.header(),
+                                switch (record.payload()) {
+                                    case Payload.FabricSettings original -> {
+                                        var connectors = new TreeMap<>(original.connectors());
                                         connectors.put(subject(number), List.of(underlay(number)));
                                         yield new Payload.FabricSettings(
-                                                was.cluster(),
-                                                was.clusterCidrs(),
-                                                was.serviceCidrs(),
-                                                was.fabricCidr(),
+                                                original.cluster(),
+                                                original.clusterCidrs(),
+                                                original.serviceCidrs(),
+                                                original.fabricCidr(),
                                                 connectors,
-                                                was.mtu(),
-                                                was.lanKey(),
-                                                was.cloud(),
-                                                new ConnectorPorts(0, 443, was.ports().workers()));
+                                                original.mtu(),
+                                                original.lanKey(),
+                                                original.cloud(),
+                                                new ConnectorPorts(
+                                                        0, 443, original.ports().workers()));
                                     }
-                                    default -> said.payload();
+                                    default -> record.payload();
                                 }))
                 .toList();
     }
 
-    /**
-     * Returns a copy of the records in which a node has the given roles.
-     */
+    /** Returns a copy of the records in which a node has the given roles. */
     public static List<DecodedRecord> withRoles(
-            int number, List<Role> roles, List<DecodedRecord> statements) {
-        return statements.stream()
-                .map(said ->
-                        said.payload() instanceof Payload.NodeGrant was
-                                        && said.header().subject().equals(subject(number))
+            int number, List<Role> roles, List<DecodedRecord> records) {
+        return records.stream()
+                .map(record ->
+                        record.payload() instanceof Payload.NodeGrant original
+                                        && record.header().subject().equals(subject(number))
                                 ? new DecodedRecord(
-                                        said.header(),
+                                        record.header(),
                                         new Payload.NodeGrant(
-                                                was.name(),
+                                                original.name(),
                                                 new TreeSet<>(roles),
-                                                was.site(),
+                                                original.site(),
                                                 "",
                                                 "",
-                                                was.fabricAddress(),
-                                                was.podCidrs(),
-                                                was.publicAddresses(),
-                                                was.communities(),
-                                                was.backbone(),
-                                                was.recordKey(),
-                                                was.ikeKey()))
-                                : said)
+                                                original.fabricAddress(),
+                                                original.podCidrs(),
+                                                original.publicAddresses(),
+                                                original.communities(),
+                                                original.backbone(),
+                                                original.recordKey(),
+                                                original.ikeKey()))
+                                : record)
                 .toList();
     }
 
-    /**
-     * Returns a record that a node publishes about itself.
-     */
-    public static DecodedRecord word(int number, Payload payload) {
-        return statement(
+    /** Returns a record that a node publishes about itself. */
+    public static DecodedRecord selfRecord(int number, Payload payload) {
+        return decoded(
                 subject(number), key(number), new Scope.OfNode(subject(number)), payload, 9_998);
     }
 
-    public static View view(Collection<DecodedRecord> statements) {
-        return View.of(statements, AUTHORITY);
+    public static View view(Collection<DecodedRecord> records) {
+        return View.of(records, AUTHORITY);
     }
 
     public static Plan plan(int node, View view) {
@@ -238,8 +235,8 @@ public final class Fabrics {
     private void node(NodeShape shape, boolean connector) {
         int number = shape.number();
         var member = new TreeSet<String>();
-        communities.forEach((name, who) -> {
-            if (who.contains(number)) {
+        communities.forEach((name, numbers) -> {
+            if (numbers.contains(number)) {
                 member.add(name);
             }
         });
@@ -292,7 +289,7 @@ public final class Fabrics {
     }
 
     public static DecodedRecord revocation(int number) {
-        return statement(
+        return decoded(
                 subject(number),
                 AUTHORITY,
                 new Scope.Fabric(),
@@ -301,10 +298,10 @@ public final class Fabrics {
     }
 
     private void publish(Subject subject, RecordKey writer, Scope scope, Payload payload) {
-        statements.add(statement(subject, writer, scope, payload, ++sequence));
+        records.add(decoded(subject, writer, scope, payload, ++sequence));
     }
 
-    static DecodedRecord statement(
+    static DecodedRecord decoded(
             Subject subject, RecordKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
                 new Header(payload.type(), subject, writer, scope, new Version(1, sequence)),

@@ -23,9 +23,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that an incrementally updated plan always equals the plan computed from scratch.
- */
+/** Tests that an incrementally updated plan always equals the plan computed from scratch. */
 class IncrementalPlannerProperties {
     private static final int NODES = 7;
     private static final int CHANGES = 25;
@@ -43,34 +41,35 @@ class IncrementalPlannerProperties {
     }
 
     @Property(tries = 150)
-    void equalsThePlanMadeAnew(@ForAll long seed, @ForAll @IntRange(max = NODES - 1) int node) {
-        var changing = new Changing(fabric(), NODES, seed);
-        var standing = new IncrementalPlanner(Fabrics.subject(node), Fabrics.DEFAULTS);
-        var view = Fabrics.view(changing.statements());
+    void equalsPlanComputedFromScratch(
+            @ForAll long seed, @ForAll @IntRange(max = NODES - 1) int node) {
+        var changes = new RandomRecordChanges(fabric(), NODES, seed);
+        var planner = new IncrementalPlanner(Fabrics.subject(node), Fabrics.DEFAULTS);
+        var view = Fabrics.view(changes.records());
         for (int i = 0; i < CHANGES; i++) {
-            assertThat(standing.next(view)).isEqualTo(Fabrics.plan(node, view));
-            view = view.update(changing.change());
+            assertThat(planner.next(view)).isEqualTo(Fabrics.plan(node, view));
+            view = view.update(changes.change());
         }
     }
 
     @Property(tries = 50)
-    void whatWasPlannedBeforeStaysAsItWas(@ForAll long seed) {
-        var changing = new Changing(fabric(), NODES, seed);
-        var standing = new IncrementalPlanner(Fabrics.subject(0), Fabrics.DEFAULTS);
-        var view = Fabrics.view(changing.statements());
-        var before = standing.next(view);
+    void doesNotMutateEarlierPlans(@ForAll long seed) {
+        var changes = new RandomRecordChanges(fabric(), NODES, seed);
+        var planner = new IncrementalPlanner(Fabrics.subject(0), Fabrics.DEFAULTS);
+        var view = Fabrics.view(changes.records());
+        var before = planner.next(view);
         for (int i = 0; i < CHANGES; i++) {
-            view = view.update(changing.change());
-            standing.next(view);
+            view = view.update(changes.change());
+            planner.next(view);
         }
         assertThat(before).isEqualTo(Fabrics.plan(0, Fabrics.view(fabric())));
     }
 
     @Test
-    void aChangeAtAStrangerLeavesThePlan() {
+    void reusesPlanWhenUnrelatedNodeChanges() {
         var all = fabric();
-        var standing = new IncrementalPlanner(Fabrics.subject(1), Fabrics.DEFAULTS);
-        var before = standing.next(Fabrics.view(all));
+        var planner = new IncrementalPlanner(Fabrics.subject(1), Fabrics.DEFAULTS);
+        var before = planner.next(Fabrics.view(all));
         var without = new ArrayList<>(all);
         boolean removed =
                 without.removeIf(each ->
@@ -78,13 +77,17 @@ class IncrementalPlannerProperties {
                                 && each.header().subject().equals(Fabrics.subject(3)));
         assertThat(removed).isTrue();
         var other = new IncrementalPlanner(Fabrics.subject(6), Fabrics.DEFAULTS);
-        var ofOther = other.next(Fabrics.view(all));
-        assertThat(other.next(Fabrics.view(without))).as("the changed node is not a peer").isSameAs(ofOther);
-        assertThat(standing.next(Fabrics.view(without))).as("the changed node is in the same Community").isNotEqualTo(before);
+        var otherPlan = other.next(Fabrics.view(all));
+        assertThat(other.next(Fabrics.view(without)))
+                .as("the changed node is not a peer")
+                .isSameAs(otherPlan);
+        assertThat(planner.next(Fabrics.view(without)))
+                .as("the changed node is in the same Community")
+                .isNotEqualTo(before);
     }
 
     @Test
-    void allHoldEveryConnectorAndGoOnWithoutOneThatEnds() {
+    void plansAllConnectorsAndContinuesWhenOneIsRemoved() {
         var all = new ArrayList<>(fabric());
         all.replaceAll(IncrementalPlannerProperties::withNodeOneAsConnector);
         var view = Fabrics.view(all);
@@ -100,68 +103,69 @@ class IncrementalPlannerProperties {
     }
 
     @Test
-    void i4_aHubPacesAllButThoseThatHoldTheAuthority() {
-        var hub = new IncrementalPlanner(Fabrics.subject(0), Fabrics.DEFAULTS);
+    void connectorExemptsAuthorityNodesFromRateLimit() {
+        var connector = new IncrementalPlanner(Fabrics.subject(0), Fabrics.DEFAULTS);
         var standby = Fabrics.withConnector(2, fabric());
         var two = new ArrayList<>(Fabrics.withRoles(1, List.of(Role.CLOUD), standby));
 
-        assertThat(unpaced(hub.next(Fabrics.view(standby)))).containsExactly(0);
-        assertThat(unpaced(hub.next(Fabrics.view(two)))).containsExactly(0, 1);
-        assertThat(unpaced(Fabrics.plan(2, Fabrics.view(two)))).containsExactly(0, 1, 2);
-        assertThat(unpaced(Fabrics.plan(3, Fabrics.view(two)))).as("an edge").isEmpty();
+        assertThat(exemptNodes(connector.next(Fabrics.view(standby)))).containsExactly(0);
+        assertThat(exemptNodes(connector.next(Fabrics.view(two)))).containsExactly(0, 1);
+        assertThat(exemptNodes(Fabrics.plan(2, Fabrics.view(two)))).containsExactly(0, 1, 2);
+        assertThat(exemptNodes(Fabrics.plan(3, Fabrics.view(two)))).as("an edge").isEmpty();
         two.add(Fabrics.revocation(1));
-        assertThat(unpaced(hub.next(Fabrics.view(two)))).containsExactly(0);
+        assertThat(exemptNodes(connector.next(Fabrics.view(two)))).containsExactly(0);
     }
 
-    private static List<Integer> unpaced(Plan plan) {
+    private static List<Integer> exemptNodes(Plan plan) {
         var skeleton =
                 (FilterResource.Skeleton)
                         plan.filter().tailMap("skeleton").firstEntry().getValue().resource();
         return IntStream.range(0, NODES)
-                .filter(node -> skeleton.unpaced().contains(Fabrics.fabricAddress(node)))
+                .filter(node -> skeleton.rateLimitExempt().contains(Fabrics.fabricAddress(node)))
                 .boxed()
                 .toList();
     }
 
-    private static DecodedRecord withNodeOneAsConnector(DecodedRecord said) {
-        return switch (said.payload()) {
-            case Payload.FabricSettings says ->
+    private static DecodedRecord withNodeOneAsConnector(DecodedRecord record) {
+        return switch (record.payload()) {
+            case Payload.FabricSettings current ->
                     new DecodedRecord(
-                            said.header(),
+                            record.header(),
                             new Payload.FabricSettings(
-                                    says.cluster(),
-                                    says.clusterCidrs(),
-                                    says.serviceCidrs(),
-                                    says.fabricCidr(),
+                                    current.cluster(),
+                                    current.clusterCidrs(),
+                                    current.serviceCidrs(),
+                                    current.fabricCidr(),
                                     new TreeMap<>(
                                             Map.of(
                                                     Fabrics.subject(0),
                                                     List.of(Fabrics.underlay(0)),
                                                     Fabrics.subject(1),
                                                     List.of(Fabrics.underlay(1)))),
-                                    says.mtu()));
-            case Payload.NodeGrant says when said.header().subject().equals(Fabrics.subject(1)) ->
+                                    current.mtu()));
+            case Payload.NodeGrant current
+                    when record.header().subject().equals(Fabrics.subject(1)) ->
                     new DecodedRecord(
-                            said.header(),
+                            record.header(),
                             new Payload.NodeGrant(
-                                    says.name(),
+                                    current.name(),
                                     new TreeSet<>(List.of(Role.CLOUD, Role.CONNECTOR)),
-                                    says.site(),
-                                    says.zone(),
-                                    says.region(),
-                                    says.fabricAddress(),
-                                    says.podCidrs(),
-                                    says.publicAddresses(),
-                                    says.communities(),
-                                    says.backbone(),
-                                    says.recordKey(),
-                                    says.ikeKey()));
-            default -> said;
+                                    current.site(),
+                                    current.zone(),
+                                    current.region(),
+                                    current.fabricAddress(),
+                                    current.podCidrs(),
+                                    current.publicAddresses(),
+                                    current.communities(),
+                                    current.backbone(),
+                                    current.recordKey(),
+                                    current.ikeKey()));
+            default -> record;
         };
     }
 
     @Test
-    void aConnectorAllowsEachPairOfACommunityOnce() {
+    void connectorAllowsEachCommunityPairOnce() {
         var view = Fabrics.view(fabric());
         var pairs = new HashSet<Pair>();
         Fabrics.plan(0, view)

@@ -24,7 +24,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * Tests that every plan can be installed, for prefixes of one or both address families and for one or several cluster CIDRs.
+ * Tests that every plan can be installed, for prefixes of one or both address families and for one
+ * or several cluster CIDRs.
  */
 class InstallableProperties {
     private static final int NODES = 4;
@@ -67,7 +68,7 @@ class InstallableProperties {
     }
 
     @Property(tries = 300)
-    void whatIsPlannedCanBeInstalled(
+    void everyPlanIsInstallable(
             @ForAll("pods") List<Set<Integer>> pods, @ForAll("fabrics") Cidr addresses) {
         var view = Fabrics.view(fabric(pods, addresses));
         for (int node = 0; node < NODES; node++) {
@@ -78,7 +79,7 @@ class InstallableProperties {
             for (var peer : plan.peers().values()) {
                 var connection = peer.connection();
                 if (connection != null) {
-                    theDaemonTakes(connection, own);
+                    assertValidSelectors(connection, own);
                     assertThat(peer.routes())
                             .extracting(IpResource.PathRoute::to)
                             .containsAll(connection.remoteSelectors());
@@ -87,38 +88,34 @@ class InstallableProperties {
                         .allSatisfy(route -> {
                             assertThat(route.source().isV6()).isEqualTo(route.to().isV6());
                             assertThat(own).contains(route.source());
-                            assertThat(plan.ip()).containsKey(byPath(route.to().isV6()));
+                            assertThat(plan.ip()).containsKey(pathRuleKey(route.to().isV6()));
                         });
             }
         }
     }
 
-    /**
-     * Hardened hosts may have IPv6 disabled. IPv4 must keep working on them.
-     */
+    /** Hardened hosts may have IPv6 disabled. IPv4 must keep working on them. */
     @Property(tries = 100)
-    void aMachineWithoutIpv6IsAskedForNone(@ForAll("pods") List<Set<Integer>> pods) {
+    void plansNoIpv6OnHostWithoutIpv6(@ForAll("pods") List<Set<Integer>> pods) {
         var view = Fabrics.view(fabric(pods, FABRICS.getFirst()));
         for (int node = 0; node < NODES; node++) {
             var plan = Planner.plan(Fabrics.subject(node), view, WITHOUT_IPV6);
             assertThat(plan.ip().keySet()).noneMatch(key -> key.contains("fd00:"));
-            assertThat(plan.ip()).doesNotContainKey(byPath(true));
+            assertThat(plan.ip()).doesNotContainKey(pathRuleKey(true));
             assertThat(plan.cni().keySet()).noneMatch(key -> key.contains("fd00:"));
             var own = addresses(plan);
             for (var peer : plan.peers().values()) {
                 var connection = peer.connection();
                 if (connection != null) {
-                    theDaemonTakes(connection, own);
+                    assertValidSelectors(connection, own);
                 }
             }
         }
     }
 
-    /**
-     * The node would have no fabric address, so it fails closed and reports the fault.
-     */
+    /** The node would have no fabric address, so it fails closed and reports the fault. */
     @Property(tries = 20)
-    void aMachineWithoutIpv6HasNoPartInAFabricOfIt(@ForAll("pods") List<Set<Integer>> pods) {
+    void hostWithoutIpv6FailsClosedInIpv6Fabric(@ForAll("pods") List<Set<Integer>> pods) {
         var view = Fabrics.view(fabric(pods, FABRICS.getLast()));
         var plan = Planner.plan(Fabrics.subject(1), view, WITHOUT_IPV6);
         assertThat(plan.ownAddress()).isNull();
@@ -129,9 +126,10 @@ class InstallableProperties {
     }
 
     /**
-     * Asserts that the IKE daemon would accept the connection. Each local selector must contain an address of the node, and each selector needs a counterpart of the same family.
+     * Asserts that the IKE daemon would accept the connection. Each local selector must contain an
+     * address of the node, and each selector needs a counterpart of the same family.
      */
-    private static void theDaemonTakes(Connection connection, Set<IpAddress> own) {
+    private static void assertValidSelectors(Connection connection, Set<IpAddress> own) {
         assertThat(connection.localSelectors())
                 .isNotEmpty()
                 .allSatisfy(cidr -> assertThat(own).anyMatch(cidr::contains))
@@ -145,9 +143,10 @@ class InstallableProperties {
     }
 
     /**
-     * Returns the key of the routing rule without which the path table of an address family is never consulted.
+     * Returns the key of the routing rule without which the path table of an address family is
+     * never consulted.
      */
-    private static String byPath(boolean v6) {
+    private static String pathRuleKey(boolean v6) {
         return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY)
                 .key();
     }
@@ -168,19 +167,19 @@ class InstallableProperties {
                         new NodeShape(1, "plant-a", Attachment.NATED),
                         new NodeShape(2, "plant-a", Attachment.NATED),
                         new NodeShape(3, "plant-b", Attachment.PUBLIC));
-        var statements = new ArrayList<DecodedRecord>();
-        for (var statement : Fabrics.of(edges, Map.of("line", Set.of(1, 2, 3)))) {
-            statements.add(
+        var records = new ArrayList<DecodedRecord>();
+        for (var record : Fabrics.of(edges, Map.of("line", Set.of(1, 2, 3)))) {
+            records.add(
                     new DecodedRecord(
-                            statement.header(),
-                            switch (statement.payload()) {
+                            record.header(),
+                            switch (record.payload()) {
                                 case Payload.FabricSettings settings ->
                                         settings(settings, addresses);
                                 case Payload.NodeGrant grant -> grant(grant, pods, addresses);
-                                default -> statement.payload();
+                                default -> record.payload();
                             }));
         }
-        return statements;
+        return records;
     }
 
     private static Payload settings(Payload.FabricSettings settings, Cidr addresses) {

@@ -30,24 +30,20 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tests the invariants of planning on random fabrics.
- */
+/** Tests the invariants of planning on random fabrics. */
 class PlanProperties {
     private static final int TRIES = 150;
 
-    /**
-     * The records and the node count of a generated fabric.
-     */
-    record World(List<DecodedRecord> statements, int nodes) {
+    /** The records and the node count of a generated fabric. */
+    record GeneratedFabric(List<DecodedRecord> records, int nodes) {
         @Override
         public String toString() {
-            return nodes + " nodes: " + statements;
+            return nodes + " nodes: " + records;
         }
     }
 
     @Provide
-    Arbitrary<World> worlds() {
+    Arbitrary<GeneratedFabric> worlds() {
         var nodes = Arbitraries.integers().between(1, 7);
         return nodes.flatMap(count -> {
             var sites = Arbitraries.of("plant-a", "plant-b", "plant-c").list().ofSize(count);
@@ -59,11 +55,11 @@ class PlanProperties {
                                     Arbitraries.integers().between(0, count).set())
                             .ofMaxSize(count);
             return Combinators.combine(sites, attachments, communities, backbone)
-                    .as((s, a, c, b) -> world(count, s, a, c, b));
+                    .as((s, a, c, b) -> fabric(count, s, a, c, b));
         });
     }
 
-    private static World world(
+    private static GeneratedFabric fabric(
             int count,
             List<String> sites,
             List<Attachment> attachments,
@@ -77,27 +73,27 @@ class PlanProperties {
         for (int i = 0; i < communities.size(); i++) {
             named.put("line-" + i, communities.get(i));
         }
-        return new World(Fabrics.of(shapes, named, backbone), count + 1);
+        return new GeneratedFabric(Fabrics.of(shapes, named, backbone), count + 1);
     }
 
     @Property(tries = TRIES)
-    void orderOfArrivalDoesNotMatter(@ForAll("worlds") World world, @ForAll long seed) {
-        var shuffled = new ArrayList<>(world.statements());
+    void orderOfArrivalDoesNotMatter(@ForAll("worlds") GeneratedFabric fabric, @ForAll long seed) {
+        var shuffled = new ArrayList<>(fabric.records());
         Collections.shuffle(shuffled, new Random(seed));
-        for (int node = 0; node < world.nodes(); node++) {
+        for (int node = 0; node < fabric.nodes(); node++) {
             assertThat(Fabrics.plan(node, Fabrics.view(shuffled)))
-                    .isEqualTo(Fabrics.plan(node, Fabrics.view(world.statements())));
+                    .isEqualTo(Fabrics.plan(node, Fabrics.view(fabric.records())));
         }
     }
 
     @Property(tries = TRIES)
-    void bothEndsPlanMirrorImages(@ForAll("worlds") World world) {
-        var view = Fabrics.view(world.statements());
-        for (int a = 0; a < world.nodes(); a++) {
+    void bothEndsPlanMirroredConnections(@ForAll("worlds") GeneratedFabric fabric) {
+        var view = Fabrics.view(fabric.records());
+        for (int a = 0; a < fabric.nodes(); a++) {
             var planOfA = Fabrics.plan(a, view);
-            for (int b = 0; b < world.nodes(); b++) {
+            for (int b = 0; b < fabric.nodes(); b++) {
                 if (a != b) {
-                    mirrored(planOfA.peers().get(Fabrics.subject(b)), peer(view, b, a));
+                    assertMirrored(planOfA.peers().get(Fabrics.subject(b)), peer(view, b, a));
                 }
             }
         }
@@ -107,7 +103,7 @@ class PlanProperties {
         return Fabrics.plan(of, view).peers().get(Fabrics.subject(to));
     }
 
-    private static void mirrored(@Nullable PeerPlan there, @Nullable PeerPlan back) {
+    private static void assertMirrored(@Nullable PeerPlan there, @Nullable PeerPlan back) {
         assertThat(there == null).isEqualTo(back == null);
         if (there == null || back == null) {
             return;
@@ -129,32 +125,32 @@ class PlanProperties {
     }
 
     @Property(tries = TRIES)
-    void onlyMembersOfOneCommunityMeet(@ForAll("worlds") World world) {
-        var view = Fabrics.view(world.statements());
-        for (int a = 1; a < world.nodes(); a++) {
+    void allowsPodTrafficOnlyWithinCommunity(@ForAll("worlds") GeneratedFabric fabric) {
+        var view = Fabrics.view(fabric.records());
+        for (int a = 1; a < fabric.nodes(); a++) {
             var plan = Fabrics.plan(a, view);
-            for (int b = 1; b < world.nodes(); b++) {
+            for (int b = 1; b < fabric.nodes(); b++) {
                 if (a != b) {
-                    boolean together = together(world, a, b);
+                    boolean shareCommunity = shareCommunity(fabric, a, b);
                     var allowed = new Pair(Fabrics.pods(a), Fabrics.pods(b)).key();
-                    boolean meet = together || backbone(world, a, b);
-                    assertThat(plan.peers().containsKey(Fabrics.subject(b))).isEqualTo(meet);
-                    assertThat(plan.filter().containsKey(allowed)).isEqualTo(together);
+                    boolean arePeers = shareCommunity || backbone(fabric, a, b);
+                    assertThat(plan.peers().containsKey(Fabrics.subject(b))).isEqualTo(arePeers);
+                    assertThat(plan.filter().containsKey(allowed)).isEqualTo(shareCommunity);
                     assertThat(Fabrics.plan(0, view).filter().containsKey(allowed))
                             .as("the relay")
-                            .isEqualTo(together);
+                            .isEqualTo(shareCommunity);
                 }
             }
         }
     }
 
     @Property(tries = TRIES)
-    void theBackboneCarriesFabricAddressesOnly(@ForAll("worlds") World world) {
-        var view = Fabrics.view(world.statements());
-        for (int a = 1; a < world.nodes(); a++) {
-            for (int b = 1; b < world.nodes(); b++) {
+    void backboneCoversOnlyFabricAddresses(@ForAll("worlds") GeneratedFabric fabric) {
+        var view = Fabrics.view(fabric.records());
+        for (int a = 1; a < fabric.nodes(); a++) {
+            for (int b = 1; b < fabric.nodes(); b++) {
                 var peer = peer(view, a, b);
-                if (a == b || !backbone(world, a, b) || together(world, a, b)) {
+                if (a == b || !backbone(fabric, a, b) || shareCommunity(fabric, a, b)) {
                     assertThat(peer == null || peer.kind() != Kind.BACKBONE).isTrue();
                     continue;
                 }
@@ -173,37 +169,38 @@ class PlanProperties {
     }
 
     @Property(tries = TRIES)
-    void everyReasonRestsOnWhatIsBelieved(@ForAll("worlds") World world, @ForAll long seed) {
-        var some = new ArrayList<>(world.statements().subList(1, world.statements().size()));
+    void everyReasonCitesTrustedRecords(
+            @ForAll("worlds") GeneratedFabric fabric, @ForAll long seed) {
+        var some = new ArrayList<>(fabric.records().subList(1, fabric.records().size()));
         Collections.shuffle(some, new Random(seed));
         var known = new ArrayList<>(some.subList(0, some.size() / 2));
-        known.add(world.statements().getFirst());
+        known.add(fabric.records().getFirst());
         known.add(Fabrics.revocation(1));
         var view = Fabrics.view(known);
-        var believed = believed(view, world.nodes());
-        for (int node = 0; node < world.nodes(); node++) {
+        var trusted = trusted(view, fabric.nodes());
+        for (int node = 0; node < fabric.nodes(); node++) {
             var plan = Fabrics.plan(node, view);
-            assertThat(believed).containsAll(reasons(plan));
+            assertThat(trusted).containsAll(reasons(plan));
             assertThat(plan.peers().keySet()).isSubsetOf(view.grants().keySet());
         }
     }
 
-    private static Set<String> believed(View view, int nodes) {
-        var believed = new TreeSet<String>();
-        believed.add(Objects.requireNonNull(view.settings()).record());
-        view.grants().values().forEach(grant -> believed.add(grant.record()));
-        view.communities().values().forEach(community -> believed.add(community.record()));
+    private static Set<String> trusted(View view, int nodes) {
+        var trusted = new TreeSet<String>();
+        trusted.add(Objects.requireNonNull(view.settings()).record());
+        view.grants().values().forEach(grant -> trusted.add(grant.record()));
+        view.communities().values().forEach(community -> trusted.add(community.record()));
         for (int node = 0; node < nodes; node++) {
             var endpoint = view.endpoint(Fabrics.subject(node));
             var observation = view.observation(Fabrics.subject(node));
             if (endpoint != null) {
-                believed.add(endpoint.record());
+                trusted.add(endpoint.record());
             }
             if (observation != null) {
-                believed.add(observation.record());
+                trusted.add(observation.record());
             }
         }
-        return believed;
+        return trusted;
     }
 
     private static Set<String> reasons(Plan plan) {
@@ -215,12 +212,12 @@ class PlanProperties {
         return records;
     }
 
-    private static boolean backbone(World world, int a, int b) {
-        return names(world, a, b) && names(world, b, a);
+    private static boolean backbone(GeneratedFabric fabric, int a, int b) {
+        return listsAsBackbonePeer(fabric, a, b) && listsAsBackbonePeer(fabric, b, a);
     }
 
-    private static boolean names(World world, int from, int to) {
-        return world.statements().stream()
+    private static boolean listsAsBackbonePeer(GeneratedFabric fabric, int from, int to) {
+        return fabric.records().stream()
                 .filter(each -> each.header().subject().equals(Fabrics.subject(from)))
                 .map(DecodedRecord::payload)
                 .filter(Payload.NodeGrant.class::isInstance)
@@ -228,21 +225,22 @@ class PlanProperties {
                         ((Payload.NodeGrant) grant).backbone().contains(Fabrics.subject(to)));
     }
 
-    private static boolean together(World world, int a, int b) {
-        return world.statements().stream()
+    private static boolean shareCommunity(GeneratedFabric fabric, int a, int b) {
+        return fabric.records().stream()
                 .map(DecodedRecord::payload)
                 .filter(Payload.Community.class::isInstance)
                 .map(payload -> ((Payload.Community) payload).members())
-                .anyMatch(who ->
-                        who.contains(Fabrics.subject(a)) && who.contains(Fabrics.subject(b)));
+                .anyMatch(members ->
+                        members.contains(Fabrics.subject(a))
+                                && members.contains(Fabrics.subject(b)));
     }
 
     @Property(tries = TRIES)
-    void whatFailsClosedIsAlwaysPlanned(@ForAll("worlds") World world, @ForAll long seed) {
-        var some = new ArrayList<>(world.statements().subList(1, world.statements().size()));
+    void alwaysPlansFailClosedRules(@ForAll("worlds") GeneratedFabric fabric, @ForAll long seed) {
+        var some = new ArrayList<>(fabric.records().subList(1, fabric.records().size()));
         Collections.shuffle(some, new Random(seed));
         var known = new ArrayList<>(some.subList(0, some.size() / 2));
-        known.add(world.statements().getFirst());
+        known.add(fabric.records().getFirst());
         var plan = Fabrics.plan(1, Fabrics.view(known));
         assertThat(plan.ip())
                 .containsKeys("unreachable 10.244.0.0/16", "unreachable 100.71.0.0/16");
@@ -250,12 +248,12 @@ class PlanProperties {
     }
 
     @Property(tries = TRIES)
-    void aRevokedNodeIsStrangerToAll(@ForAll("worlds") World world) {
-        var statements = new ArrayList<>(world.statements());
-        statements.add(Fabrics.revocation(1));
-        var view = Fabrics.view(statements);
+    void revokedNodeIsExcludedFromAllPlans(@ForAll("worlds") GeneratedFabric fabric) {
+        var records = new ArrayList<>(fabric.records());
+        records.add(Fabrics.revocation(1));
+        var view = Fabrics.view(records);
         Subject revoked = Fabrics.subject(1);
-        for (int node = 0; node < world.nodes(); node++) {
+        for (int node = 0; node < fabric.nodes(); node++) {
             var plan = Fabrics.plan(node, view);
             assertThat(plan.peers()).doesNotContainKey(revoked);
             assertThat(plan.filter().keySet())
@@ -266,10 +264,10 @@ class PlanProperties {
     }
 
     @Property(tries = TRIES)
-    void applyingTheDifferenceGivesThePlan(
-            @ForAll("worlds") World from, @ForAll("worlds") World to) {
-        var before = Fabrics.plan(1, Fabrics.view(from.statements())).direct();
-        var after = Fabrics.plan(1, Fabrics.view(to.statements())).direct();
+    void applyingDiffYieldsNewPlan(
+            @ForAll("worlds") GeneratedFabric from, @ForAll("worlds") GeneratedFabric to) {
+        var before = Fabrics.plan(1, Fabrics.view(from.records())).direct();
+        var after = Fabrics.plan(1, Fabrics.view(to.records())).direct();
         var diff = Diff.between(new TreeSet<>(before.keySet()), after);
         var applied = new TreeSet<>(before.keySet());
         applied.removeAll(diff.remove());
@@ -288,9 +286,9 @@ class PlanProperties {
     }
 
     @Property(tries = TRIES)
-    void everyDirectPathHasAReasonAndTheRelayBehindIt(@ForAll("worlds") World world) {
-        var view = Fabrics.view(world.statements());
-        for (int node = 1; node < world.nodes(); node++) {
+    void everyEdgeHasConnectorAndEveryPeerHasReason(@ForAll("worlds") GeneratedFabric fabric) {
+        var view = Fabrics.view(fabric.records());
+        for (int node = 1; node < fabric.nodes(); node++) {
             var peers = Fabrics.plan(node, view).peers().values();
             assertThat(peers).anyMatch(peer -> peer.kind() == Kind.CONNECTOR);
             assertThat(peers).allMatch(peer -> !peer.reason().records().isEmpty());

@@ -41,18 +41,18 @@ class UplinkChoiceTest {
     }
 
     @Test
-    void aHostWithOneWayOutKeepsItsPlan() {
+    void keepsPlanOnHostWithSingleUplink() {
         assertThat(
                         new UplinkChoice(List.of(V4, V6), List.of(), null, false, List.of())
-                                .of(plan, HostNetwork.UNKNOWN))
+                                .applyTo(plan, HostNetwork.UNKNOWN))
                 .isSameAs(plan);
     }
 
     @Test
-    void o9_whatLeavesTheSiteIsAnotherConnectionFromTheUplinksAddress() {
+    void bindsOffSiteConnectionsToUplinkAddress() {
         var moved =
                 new UplinkChoice(List.of(V4), List.of(V4), null, false, List.of())
-                        .of(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, HostNetwork.UNKNOWN);
 
         assertThat(to(0, moved).localAddress()).isEqualTo(V4.address());
         assertThat(moved.relay())
@@ -67,38 +67,36 @@ class UplinkChoiceTest {
     }
 
     @Test
-    void o9_whenAllAreSpentNeighboursAreLeft() {
-        var spent =
+    void keepsOnlySitePeersWhenAllUplinksAreExhausted() {
+        var exhausted =
                 new UplinkChoice(List.of(), List.of(V4), null, true, List.of())
-                        .of(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, HostNetwork.UNKNOWN);
 
-        assertThat(spent.peers()).containsOnlyKeys(subject(2));
-        assertThat(spent.relay()).doesNotContainKey(to(0, plan).key());
-        assertThat(spent.filter()).isEqualTo(plan.filter());
+        assertThat(exhausted.peers()).containsOnlyKeys(subject(2));
+        assertThat(exhausted.relay()).doesNotContainKey(to(0, plan).key());
+        assertThat(exhausted.filter()).isEqualTo(plan.filter());
     }
 
     @Test
-    void o9_whomASpentUplinkAloneReachesIsNotTried() {
-        var way =
+    void omitsPeerReachableOnlyByExhaustedUplink() {
+        var choice =
                 new UplinkChoice(List.of(V6), List.of(V4, V6), null, false, List.of(V4.address()));
-        assertThat(way.of(plan, HostNetwork.UNKNOWN).peers()).containsOnlyKeys(subject(2));
+        assertThat(choice.applyTo(plan, HostNetwork.UNKNOWN).peers()).containsOnlyKeys(subject(2));
     }
 
     @Test
-    void n10_nat64IsForWhatNoRouteLeadsTo() {
-        var way = new UplinkChoice(List.of(V6), List.of(), WELL_KNOWN, false, List.of());
-        var near =
+    void usesNat64OnlyForAddressesWithoutRoute() {
+        var choice = new UplinkChoice(List.of(V6), List.of(), WELL_KNOWN, false, List.of());
+        var localNetwork =
                 new HostNetwork(
                         new TreeSet<>(List.of(Cidr.of(Fabrics.underlay(0), 24))), new TreeMap<>());
 
-        assertThat(to(0, way.of(plan, HostNetwork.UNKNOWN)).remoteAddresses())
+        assertThat(to(0, choice.applyTo(plan, HostNetwork.UNKNOWN)).remoteAddresses())
                 .startsWith(WELL_KNOWN.embed(Fabrics.underlay(0)));
-        assertThat(way.of(plan, near)).isSameAs(plan);
+        assertThat(choice.applyTo(plan, localNetwork)).isSameAs(plan);
     }
 
-    /**
-     * Uses the examples from RFC 6052, section 2.4.
-     */
+    /** Uses the examples from RFC 6052, section 2.4. */
     @ParameterizedTest
     @CsvSource({
         "2001:db8::/32, 2001:db8:c000:221::",
@@ -108,7 +106,7 @@ class UplinkChoiceTest {
         "2001:db8:122:344::/64, 2001:db8:122:344:c0:2:2100:0",
         "2001:db8:122:344::/96, 2001:db8:122:344::c000:221"
     })
-    void n10_aPrefixOfEachLengthIsUsedAndFound(String prefix, String embedded) {
+    void embedsAndDiscoversNat64PrefixOfEachLength(String prefix, String embedded) {
         var nat64 = new Nat64(Cidr.parse(prefix));
 
         assertThat(nat64.embed(IpAddress.parse("192.0.2.33"))).isEqualTo(IpAddress.parse(embedded));

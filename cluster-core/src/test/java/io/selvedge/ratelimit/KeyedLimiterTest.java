@@ -37,7 +37,7 @@ class KeyedLimiterTest {
         limiter.penalize("untracked", 2);
         limiter.creditAll(1);
 
-        assertThat(limiter.bucket("tracked").left(NOW)).isEqualTo(1);
-        assertThat(limiter.bucket("untracked").left(NOW)).isEqualTo(3);
+        assertThat(limiter.bucket("tracked").available(NOW)).isEqualTo(1);
+        assertThat(limiter.bucket("untracked").available(NOW)).isEqualTo(3);
     }
 }

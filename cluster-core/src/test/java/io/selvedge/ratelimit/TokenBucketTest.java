@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 
 class TokenBucketTest {
     @Test
-    void silenceForgivesNoMoreDebtThanItPaysFor() {
+    void idleTimeRepaysDebtAtRefillRate() {
         var bucket = new TokenBucket(new Rate(10, 1, 10), Instant.EPOCH);
         bucket.take(1_010);
 
-        assertThat(bucket.left(Instant.ofEpochSecond(100))).isZero();
-        assertThat(bucket.left(Instant.ofEpochSecond(1_000))).isEqualTo(10);
+        assertThat(bucket.available(Instant.ofEpochSecond(100))).isZero();
+        assertThat(bucket.available(Instant.ofEpochSecond(1_000))).isEqualTo(10);
     }
 
     @Test
@@ -34,22 +34,22 @@ class TokenBucketTest {
     void drainLeavesNoDebt() {
         var bucket = new TokenBucket(new Rate(10, 1, 10), Instant.EPOCH);
         bucket.drain(1_000, Instant.EPOCH);
-        assertThat(bucket.left(Instant.ofEpochMilli(500))).isEqualTo(5);
+        assertThat(bucket.available(Instant.ofEpochMilli(500))).isEqualTo(5);
     }
 
     @Test
     void aReserveIsAddedOnlyOnce() {
         var bucket = new TokenBucket(new Rate(10, 1, 10), Instant.EPOCH);
         bucket.withReserve(5).take(3);
-        assertThat(bucket.withReserve(5).left(Instant.EPOCH)).isEqualTo(12);
-        assertThat(bucket.withReserve(0).left(Instant.EPOCH)).isEqualTo(10);
+        assertThat(bucket.withReserve(5).available(Instant.EPOCH)).isEqualTo(12);
+        assertThat(bucket.withReserve(0).available(Instant.EPOCH)).isEqualTo(10);
     }
 
     @Test
     void aClockJumpAddsAtMostOneBurst() {
         var bucket = new TokenBucket(new Rate(Integer.MAX_VALUE, 1, 10), Instant.EPOCH);
         bucket.take(10);
-        assertThat(bucket.left(Instant.ofEpochSecond(-60))).isZero();
-        assertThat(bucket.left(Instant.parse("2999-01-01T00:00:00Z"))).isEqualTo(10);
+        assertThat(bucket.available(Instant.ofEpochSecond(-60))).isZero();
+        assertThat(bucket.available(Instant.parse("2999-01-01T00:00:00Z"))).isEqualTo(10);
     }
 }

@@ -24,9 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the reports that a node produces for its plan changes and for its tunnel to node 2.
- */
+/** Tests the reports that a node produces for its plan changes and for its tunnel to node 2. */
 class ChangeReporterTest {
     private static final List<NodeShape> EDGES =
             List.of(
@@ -34,17 +32,17 @@ class ChangeReporterTest {
                     new NodeShape(2, "b", Attachment.PUBLIC));
 
     private final Plan plan = plan(Map.of("line", List.of(1, 2)));
-    private final ChangeReporter chronicle = new ChangeReporter();
-    private boolean dead;
+    private final ChangeReporter reporter = new ChangeReporter();
+    private boolean peerDown;
 
     @BeforeEach
-    void proveTheRelay() {
-        chronicle.proven(Map.of(Fabrics.subject(2), 0L));
+    void verifyRelay() {
+        reporter.verifiedRelays(Map.of(Fabrics.subject(2), 0L));
     }
 
     @Test
-    void aPlanIsReportedWithWhatItChangesAndWhy() {
-        var reports = chronicle.planned(plan);
+    void reportsPlanChangeOnce() {
+        var reports = reporter.planned(plan);
         assertThat(reports.getFirst())
                 .isInstanceOfSatisfying(
                         Report.PlanChanged.class,
@@ -53,13 +51,13 @@ class ChangeReporterTest {
                             assertThat(change.removed()).isZero();
                         });
         assertThat(stages(reports)).as("existing tunnels may be older than this process").isEmpty();
-        assertThat(chronicle.planned(plan)).isEmpty();
+        assertThat(reporter.planned(plan)).isEmpty();
     }
 
     @Test
-    void aPeerThatIsPlannedNoMoreIsRemovedForTheReasonThatItHad() {
-        chronicle.planned(plan);
-        var reports = chronicle.planned(plan(Map.of()));
+    void reportsRemovedPeerWithOriginalReason() {
+        reporter.planned(plan);
+        var reports = reporter.planned(plan(Map.of()));
         assertThat(reports.getLast())
                 .isInstanceOfSatisfying(
                         Report.Tunnel.class,
@@ -72,121 +70,122 @@ class ChangeReporterTest {
     }
 
     @Test
-    void whatIsNotFoundIsPlannedAndWhatIsPlannedLaterIsToldAtOnce() {
-        chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.NONE)).isEqualTo("PLANNED NONE as found: nothing carries");
-        assertThat(see(PeerPath.Way.NONE)).isEmpty();
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY the relay carries");
-        chronicle.planned(plan(Map.of()));
-        assertThat(stages(chronicle.planned(plan))).contains(Stage.PLANNED);
+    void reportsMissingAndNewTunnelsAsPlanned() {
+        reporter.planned(plan);
+        assertThat(observe(PeerPath.PathType.NONE))
+                .isEqualTo("PLANNED NONE as found: nothing carries");
+        assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
+        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("RELAYED RELAY the relay carries");
+        reporter.planned(plan(Map.of()));
+        assertThat(stages(reporter.planned(plan))).contains(Stage.PLANNED);
     }
 
     @Test
-    void theLifeOfATunnel() {
-        chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY as found: the relay carries");
-        assertThat(see(PeerPath.Way.RELAY)).isEmpty();
-        assertThat(see(PeerPath.Way.DIRECT, up(1, "10.99.2.2")))
-                .isEqualTo("ESTABLISHED DIRECT the tunnel's own path carries");
-        assertThat(see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"))).isEmpty();
-        assertThat(see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"), up(2, "10.99.2.2")))
-                .isEqualTo("REKEYED DIRECT new keys");
-        assertThat(see(PeerPath.Way.DIRECT, up(2, "10.99.2.2"))).isEmpty();
-        assertThat(see(PeerPath.Way.DIRECT, up(3, "10.99.7.7")))
-                .isEqualTo("MOVED DIRECT from another address");
-        assertThat(see(PeerPath.Way.LAN, up(3, "10.99.7.7")))
-                .isEqualTo("MOVED LAN by another path");
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("RELAYED RELAY the direct path was left");
-        assertThat(see(PeerPath.Way.NONE)).isEqualTo("LOST NONE nothing carries");
-        assertThat(see(PeerPath.Way.NONE)).isEmpty();
-    }
-
-    /**
-     * The previous plan stays in effect on the host until the next plan is applied.
-     */
-    @Test
-    void whatStillStandsOfATunnelThatWasGivenUpIsNotTold() {
-        chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"))).startsWith("ESTABLISHED");
-        assertThat(stages(chronicle.planned(plan(Map.of())))).containsExactly(Stage.REMOVED);
-        assertThat(see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"))).isEmpty();
-        assertThat(see(PeerPath.Way.NONE)).isEmpty();
-        assertThat(stages(chronicle.planned(plan))).containsExactly(Stage.PLANNED);
-        assertThat(see(PeerPath.Way.DIRECT, up(2, "10.99.2.2"))).startsWith("ESTABLISHED");
-    }
-
-    @Test
-    void aRelayCarriesOnlyToWhoAnswers() {
-        chronicle.planned(plan);
-        see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"));
-        chronicle.proven(Map.of(Fabrics.subject(2), -9L));
-        assertThat(see(PeerPath.Way.RELAY)).isEmpty();
-        dead = true;
-        assertThat(see(PeerPath.Way.RELAY)).isEqualTo("LOST NONE nothing carries");
-        dead = false;
-        proveTheRelay();
-        assertThat(see(PeerPath.Way.RELAY)).startsWith("RELAYED");
-    }
-
-    @Test
-    void aConnectionThatSucceedsAnotherBetweenTheSameAddressesHasNotMoved() {
-        chronicle.planned(plan);
-        see(PeerPath.Way.DIRECT, up(1, "10.99.2.2"));
-
-        assertThat(see(PeerPath.Way.DIRECT)).isEmpty();
-        assertThat(see(PeerPath.Way.DIRECT, up(2, "10.99.2.2"))).startsWith("REKEYED");
-    }
-
-    @Test
-    void aProcessBeginsWithWhomItPlans() {
-        var reports = chronicle.planned(plan(Map.of()));
-
-        assertThat(lack(reports, 2)).isTrue();
-        assertThat(lack(reports, 0)).isFalse();
-    }
-
-    @Test
-    void anAuthorityInAnotherEpochHearsAgainWhatStandsAndWhatWent() {
-        assertThat(chronicle.heardIn(1)).isEmpty();
-        chronicle.planned(plan);
-        assertThat(see(PeerPath.Way.RELAY)).isNotEmpty();
-        assertThat(chronicle.heardIn(1)).isEmpty();
-
-        assertThat(words((Report.Tunnel) chronicle.heardIn(2).getLast()))
+    void reportsEachStageOfTunnelLifecycle() {
+        reporter.planned(plan);
+        assertThat(observe(PeerPath.PathType.RELAY))
                 .isEqualTo("RELAYED RELAY as found: the relay carries");
-        chronicle.planned(plan(Map.of()));
-        assertThat(lack(chronicle.heardIn(3), 2)).isTrue();
+        assertThat(observe(PeerPath.PathType.RELAY)).isEmpty();
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2")))
+                .isEqualTo("ESTABLISHED DIRECT the tunnel's own path carries");
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).isEmpty();
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"), up(2, "10.99.2.2")))
+                .isEqualTo("REKEYED DIRECT new keys");
+        assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).isEmpty();
+        assertThat(observe(PeerPath.PathType.DIRECT, up(3, "10.99.7.7")))
+                .isEqualTo("MOVED DIRECT from another address");
+        assertThat(observe(PeerPath.PathType.LAN, up(3, "10.99.7.7")))
+                .isEqualTo("MOVED LAN by another path");
+        assertThat(observe(PeerPath.PathType.RELAY))
+                .isEqualTo("RELAYED RELAY the direct path was left");
+        assertThat(observe(PeerPath.PathType.NONE)).isEqualTo("LOST NONE nothing carries");
+        assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
+    }
+
+    /** The previous plan stays in effect on the host until the next plan is applied. */
+    @Test
+    void ignoresLeftoverSaOfRemovedTunnel() {
+        reporter.planned(plan);
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).startsWith("ESTABLISHED");
+        assertThat(stages(reporter.planned(plan(Map.of())))).containsExactly(Stage.REMOVED);
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).isEmpty();
+        assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
+        assertThat(stages(reporter.planned(plan))).containsExactly(Stage.PLANNED);
+        assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).startsWith("ESTABLISHED");
     }
 
     @Test
-    void afterALossAllIsToldAgainAsFastAsItIsDelivered() {
+    void reportsRelayedOnlyWhenPeerResponds() {
+        reporter.planned(plan);
+        observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"));
+        reporter.verifiedRelays(Map.of(Fabrics.subject(2), -9L));
+        assertThat(observe(PeerPath.PathType.RELAY)).isEmpty();
+        peerDown = true;
+        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("LOST NONE nothing carries");
+        peerDown = false;
+        verifyRelay();
+        assertThat(observe(PeerPath.PathType.RELAY)).startsWith("RELAYED");
+    }
+
+    @Test
+    void reportsRekeyWhenNewSaHasSameAddresses() {
+        reporter.planned(plan);
+        observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"));
+
+        assertThat(observe(PeerPath.PathType.DIRECT)).isEmpty();
+        assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).startsWith("REKEYED");
+    }
+
+    @Test
+    void reportsPeerInventoryWithFirstPlan() {
+        var reports = reporter.planned(plan(Map.of()));
+
+        assertThat(inventoryLacks(reports, 2)).isTrue();
+        assertThat(inventoryLacks(reports, 0)).isFalse();
+    }
+
+    @Test
+    void resendsStateWhenAuthorityEpochChanges() {
+        assertThat(reporter.onEpoch(1)).isEmpty();
+        reporter.planned(plan);
+        assertThat(observe(PeerPath.PathType.RELAY)).isNotEmpty();
+        assertThat(reporter.onEpoch(1)).isEmpty();
+
+        assertThat(format((Report.Tunnel) reporter.onEpoch(2).getLast()))
+                .isEqualTo("RELAYED RELAY as found: the relay carries");
+        reporter.planned(plan(Map.of()));
+        assertThat(inventoryLacks(reporter.onEpoch(3), 2)).isTrue();
+    }
+
+    @Test
+    void resendsStateInBatchesAfterLoss() {
         var edges =
                 IntStream.rangeClosed(1, 200)
                         .mapToObj(node -> new NodeShape(node, "a", Attachment.PUBLIC))
                         .toList();
         var odd = IntStream.rangeClosed(1, 200).filter(node -> node % 2 == 1).boxed().toList();
-        chronicle.planned(plan(Map.of()));
-        chronicle.planned(Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of("line", odd)))));
-        assertThat(chronicle.delivered(true)).isEmpty();
+        reporter.planned(plan(Map.of()));
+        reporter.planned(Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of("line", odd)))));
+        assertThat(reporter.delivered(true)).isEmpty();
 
         var all = new ArrayList<Report>();
-        for (var some = chronicle.delivered(false);
-                !some.isEmpty();
-                some = chronicle.delivered(true)) {
-            assertThat(some).hasSizeLessThan(2 * ChangeReporter.RETOLD_AT_ONCE);
-            all.addAll(some);
+        for (var batch = reporter.delivered(false);
+                !batch.isEmpty();
+                batch = reporter.delivered(true)) {
+            assertThat(batch).hasSizeLessThan(2 * ChangeReporter.RESEND_BATCH_SIZE);
+            all.addAll(batch);
         }
 
         assertThat(stages(all)).hasSize(odd.size() - 1);
         assertThat(IntStream.rangeClosed(2, 200))
-                .allMatch(node -> lack(all, node) != odd.contains(node));
+                .allMatch(node -> inventoryLacks(all, node) != odd.contains(node));
     }
 
-    private static boolean lack(List<Report> reports, int node) {
+    private static boolean inventoryLacks(List<Report> reports, int node) {
         return reports.stream()
                 .anyMatch(report ->
-                        report instanceof Report.Inventory some
-                                && some.lacks(Fabrics.subject(node)));
+                        report instanceof Report.Inventory inventory
+                                && inventory.lacks(Fabrics.subject(node)));
     }
 
     private static Plan plan(Map<String, List<Integer>> communities) {
@@ -194,22 +193,24 @@ class ChangeReporterTest {
     }
 
     /**
-     * Observes the given path and returns the resulting report as text, or an empty string if there is no report.
+     * Observes the given path and returns the resulting report as text, or an empty string if there
+     * is no report.
      */
-    private String see(PeerPath.Way way, IkeSa... associations) {
+    private String observe(PeerPath.PathType type, IkeSa... sas) {
         var ids = new ArrayList<Long>();
-        for (var each : associations) {
+        for (var each : sas) {
             ids.add(each.id());
         }
         var path =
-                new PeerPath("node2", PeerPath.State.UP, way, ids, ids, 0, PeerPath.Course.PLAIN);
-        var observed = new ObservedPaths(List.of(), List.of(associations), new TreeSet<>());
-        var reports = chronicle.seen(plan, observed, Map.of("node2", path), _ -> dead);
+                new PeerPath("node2", PeerPath.State.UP, type, ids, ids, 0, PeerPath.Details.NONE);
+        var observed = new ObservedPaths(List.of(), List.of(sas), new TreeSet<>());
+        var reports =
+                reporter.onPathsObserved(plan, observed, Map.of("node2", path), _ -> peerDown);
         assertThat(reports).hasSizeLessThan(2);
-        return reports.isEmpty() ? "" : words((Report.Tunnel) reports.getFirst());
+        return reports.isEmpty() ? "" : format((Report.Tunnel) reports.getFirst());
     }
 
-    private static String words(Report.Tunnel tunnel) {
+    private static String format(Report.Tunnel tunnel) {
         assertThat(tunnel.peer()).isEqualTo(Fabrics.subject(2));
         var rule = tunnel.cause().rule();
         assertThat(rule).contains("; community line;");

@@ -19,18 +19,18 @@ class HybridClockTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
 
     @Property(tries = 200)
-    void runsOnWhateverTheWallClockDoes(
+    void isMonotonicRegardlessOfWallClock(
             @ForAll @Size(max = 40) List<@LongRange(min = -2, max = 20) Long> seconds) {
         var clock = new HybridClock(Hlc.ZERO);
-        var moments = new ArrayList<Hlc>();
+        var timestamps = new ArrayList<Hlc>();
         for (long second : seconds) {
-            moments.add(clock.next(Instant.ofEpochSecond(second)));
+            timestamps.add(clock.next(Instant.ofEpochSecond(second)));
         }
-        assertThat(moments).isSorted().doesNotHaveDuplicates();
+        assertThat(timestamps).isSorted().doesNotHaveDuplicates();
     }
 
     @Test
-    void comesAfterWhatItHeard() {
+    void advancesPastObservedTimestamp() {
         var ahead = new Hlc(NOON.plusSeconds(30).toEpochMilli(), 7);
         var clock = new HybridClock(Hlc.ZERO);
         clock.observe(ahead, NOON);
@@ -38,7 +38,7 @@ class HybridClockTest {
     }
 
     @Test
-    void isNotDraggedFarAheadByAnybodyButWhomItTrusts() {
+    void acceptsFarFutureTimestampOnlyFromTrustedSource() {
         var far = new Hlc(NOON.plus(Duration.ofDays(1)).toEpochMilli(), 0);
         var clock = new HybridClock(Hlc.ZERO);
         clock.observe(far, NOON);
@@ -48,7 +48,7 @@ class HybridClockTest {
     }
 
     @Test
-    void aCountThatIsFullGoesOnInTheNextMillisecond() {
+    void counterOverflowAdvancesToNextMillisecond() {
         var clock = new HybridClock(new Hlc(5, Integer.MAX_VALUE));
         assertThat(clock.next(Instant.EPOCH)).isEqualTo(new Hlc(6, 0));
     }

@@ -10,32 +10,31 @@ import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the conditions under which a cloud node earns journal quota.
- */
+/** Tests the conditions under which a cloud node earns journal quota. */
 class JournalQuotasTest {
     @ParameterizedTest
     @CsvSource({"false, true, 3", "false, false, 1", "true, true, 0"})
-    void withWhatWasNewsFromOneThatIsNoHub(boolean ofHub, boolean news, int earned) {
-        var shares = new JournalQuotas();
-        var hub = shares.ofHub(new Subject("beijing", "hub"), 0);
+    void earnsQuotaOnlyForNewReportsFromNonCloudNodes(
+            boolean fromCloudNode, boolean isNew, int earned) {
+        var quotas = new JournalQuotas();
+        var cloudQuota = quotas.ofCloudNode(new Subject("beijing", "hub"), 0);
         var node = new Subject("beijing", "other");
-        var other = ofHub ? shares.ofHub(node, 0) : shares.of(node);
-        spendAll(hub);
+        var other = fromCloudNode ? quotas.ofCloudNode(node, 0) : quotas.of(node);
+        spendAll(cloudQuota);
 
         for (int nonce = 1; nonce <= 3; nonce++) {
             other.answered(
                     new ReportMessage.Hello(nonce, 0),
-                    new Receipt.Opened(news ? nonce : 1, 0, false));
+                    new Receipt.Opened(isNew ? nonce : 1, 0, false));
         }
 
-        assertThat(spendAll(hub)).isEqualTo(earned);
+        assertThat(spendAll(cloudQuota)).isEqualTo(earned);
     }
 
-    private static int spendAll(JournalQuota share) {
+    private static int spendAll(JournalQuota quota) {
         int messages = 0;
-        for (; !share.isSpent(Instant.EPOCH); messages++) {
-            share.spend(new ReportMessage.Hello(1, 0));
+        for (; !quota.isExhausted(Instant.EPOCH); messages++) {
+            quota.spend(new ReportMessage.Hello(1, 0));
         }
         return messages;
     }

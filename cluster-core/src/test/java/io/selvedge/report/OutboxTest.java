@@ -46,7 +46,7 @@ class OutboxTest {
     private Outbox outbox = open(false, 1);
 
     @Test
-    void asksForAnEpochBeforeItSendsAnything() {
+    void requestsEpochBeforeSendingReports() {
         outbox.add(decision(1), NOW);
         write();
         assertThat(outbox.due(0)).containsExactly(new Hello(1, 0));
@@ -57,13 +57,13 @@ class OutboxTest {
     }
 
     @Test
-    void aFirstDiskIsNoLoss() {
+    void reportsNoGapOnFirstStart() {
         welcome(1, 1, 0, true);
         assertThat(outbox.status().depth()).isZero();
     }
 
     @Test
-    void aNewDiskUnderAnOldKeyIsAGap() {
+    void reportsGapWhenKnownNodeStartsWithEmptyDisk() {
         welcome(1, 5, 0, false);
         write();
         assertThat(reports(outbox.due(0)))
@@ -73,8 +73,8 @@ class OutboxTest {
     }
 
     @Test
-    void sendsOnlyWhatRestsOnDisk() {
-        joined();
+    void sendsOnlyPersistedReports() {
+        openFirstEpoch();
         outbox.add(decision(1), NOW);
         assertThat(outbox.due(0)).isEmpty();
         write();
@@ -83,8 +83,8 @@ class OutboxTest {
     }
 
     @Test
-    void sendsAWindowAndThenWhatIsBehindTheAcknowledged() {
-        joined();
+    void sendsOneWindowAndAdvancesOnAck() {
+        openFirstEpoch();
         for (int i = 1; i <= 40; i++) {
             outbox.add(decision(i), NOW);
         }
@@ -104,8 +104,8 @@ class OutboxTest {
     }
 
     @Test
-    void anOutboxThatIsAcknowledgedAtOnceIsNoFlood() {
-        joined();
+    void staysWithinRateLimitWithImmediateAcks() {
+        openFirstEpoch();
         int sent = 0;
         int added = 0;
         for (long millis = 1; millis <= 60_000; millis += 2) {
@@ -128,11 +128,11 @@ class OutboxTest {
 
         int allowed = FloodLimits.GOSSIP_SEND.burst() + 60 * FloodLimits.REPORT_SEND.tokens();
         assertThat(sent).isBetween(allowed - 2, allowed + 1);
-        assertThat(outbox.silences()).isZero();
+        assertThat(outbox.consecutiveTimeouts()).isZero();
     }
 
     @Test
-    void aConnectorWithoutTheAuthorityKeepsAnEdgesPeak() {
+    void connectorUsesPeakRateOfEdge() {
         outbox =
                 Outbox.of(
                         file,
@@ -140,7 +140,7 @@ class OutboxTest {
                         NOW,
                         1,
                         OutboxSettings.DEFAULT.with(1 << 20, RateClass.CONNECTOR));
-        joined();
+        openFirstEpoch();
         int sent = 0;
         for (int millis = 1; millis <= 2_001; millis += 4) {
             outbox.add(decision(millis), NOW);
@@ -155,45 +155,45 @@ class OutboxTest {
     }
 
     @Test
-    void anEdgeSendsNothingThatAGatewayWouldNotJournal() {
+    void edgeStaysWithinJournalQuota() {
         outbox =
                 Outbox.of(
                         file, false, NOW, 1, OutboxSettings.DEFAULT.with(1 << 20, RateClass.EDGE));
-        joined();
+        openFirstEpoch();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
-        var granted = JournalQuota.granted(_ -> {});
+        var gatewayQuota = JournalQuota.forGateway(_ -> {});
 
         for (long millis = 1; millis <= 120_000; millis += 100) {
             for (var batch : batches(outbox.due(millis))) {
-                assertThat(granted.isSpent(NOW.plusMillis(millis))).isFalse();
-                granted.spend(batch);
+                assertThat(gatewayQuota.isExhausted(NOW.plusMillis(millis))).isFalse();
+                gatewayQuota.spend(batch);
                 ack(1, batch.first() + batch.reports().size() - 1, millis);
             }
         }
 
         assertThat(outbox.status().depth()).isZero();
-        assertThat(outbox.silences()).isZero();
+        assertThat(outbox.consecutiveTimeouts()).isZero();
     }
 
     /**
-     * A cloud node does not limit itself to its journal quota. It resends the batches that are rejected.
+     * A cloud node does not limit itself to its journal quota. It resends the batches that are
+     * rejected.
      */
     @ParameterizedTest
     @CsvSource({"500, 0, 2", "2, 50, 120"})
-    void aHubsBacklogPassesAtOnceWhereItHasSoManyNodesAndElseAtAnEdgesPace(
-            int nodes, long secondsMin, long secondsMax) {
+    void cloudNodeBacklogDrainsFasterWithMoreNodes(int nodes, long secondsMin, long secondsMax) {
         outbox = Outbox.of(file, false, NOW, 1, OutboxSettings.DEFAULT);
-        joined();
+        openFirstEpoch();
         IntStream.range(0, 1_000).forEach(number -> outbox.add(decision(number), NOW));
         write();
-        var share = new JournalQuotas().ofHub(new Subject("beijing", "hub"), nodes);
+        var quota = new JournalQuotas().ofCloudNode(new Subject("beijing", "hub"), nodes);
 
         long millis = 1;
         for (; outbox.status().depth() > 0 && millis < 600_000; millis += 100) {
             for (var batch : batches(outbox.due(millis))) {
-                if (!share.isSpent(NOW.plusMillis(millis))) {
-                    share.spend(batch);
+                if (!quota.isExhausted(NOW.plusMillis(millis))) {
+                    quota.spend(batch);
                     ack(1, batch.first() + batch.reports().size() - 1, millis);
                 }
             }
@@ -203,8 +203,8 @@ class OutboxTest {
     }
 
     @Test
-    void sendsAgainWithBackOffUntilAcknowledged() {
-        joined();
+    void resendsWithBackoffUntilAcknowledged() {
+        openFirstEpoch();
         outbox.add(decision(1), NOW);
         write();
         var first = outbox.due(0);
@@ -212,54 +212,54 @@ class OutboxTest {
         assertThat(outbox.due(500)).isEqualTo(first);
         assertThat(outbox.due(1_499)).isEmpty();
         assertThat(outbox.due(1_500)).isEqualTo(first);
-        assertThat(outbox.silences()).isEqualTo(2);
+        assertThat(outbox.consecutiveTimeouts()).isEqualTo(2);
         ack(1, 1, 1_600);
-        assertThat(outbox.silences()).isZero();
+        assertThat(outbox.consecutiveTimeouts()).isZero();
         assertThat(outbox.due(100_000)).isEmpty();
     }
 
     @Test
-    void decisionsOutliveTelemetryAndWhatIsDroppedIsAGap() {
-        joined();
+    void dropsTelemetryBeforeDecisionsAndRecordsGap() {
+        openFirstEpoch();
         int added = 0;
         while (outbox.status().dropped() == 0) {
             outbox.add(++added % 5 == 0 ? decision(added) : telemetry(), NOW);
         }
         write();
-        var kept = keptReports();
+        var retained = retainedReports();
         for (int i = 5; i <= added; i += 5) {
-            assertThat(kept).contains(decision(i));
+            assertThat(retained).contains(decision(i));
         }
-        assertThat(kept.getFirst())
+        assertThat(retained.getFirst())
                 .isEqualTo(new Gap(Gap.Why.NO_ROOM, 4, new Hlc(NOW.toEpochMilli(), 1)));
-        assertThat(kept.stream().mapToLong(Report::numbers).sum()).isEqualTo(added);
+        assertThat(retained.stream().mapToLong(Report::numbers).sum()).isEqualTo(added);
     }
 
     @Test
-    void decisionsAreDroppedOldestFirstAndJoinOneGap() {
-        joined();
+    void dropsOldestDecisionsFirstIntoOneGap() {
+        openFirstEpoch();
         for (int i = 1; i <= 500; i++) {
             outbox.add(decision(i), NOW.plusSeconds(i));
         }
         write();
-        var kept = keptReports();
-        assertThat(kept.getFirst())
+        var retained = retainedReports();
+        assertThat(retained.getFirst())
                 .isInstanceOfSatisfying(
                         Gap.class,
                         gap -> {
                             assertThat(gap.why()).isEqualTo(Gap.Why.NO_ROOM);
                             assertThat(gap.since().millis())
                                     .isEqualTo(NOW.plusSeconds(1).toEpochMilli());
-                            assertThat(gap.numbers()).isEqualTo(500 - (kept.size() - 1));
+                            assertThat(gap.numbers()).isEqualTo(500 - (retained.size() - 1));
                         });
-        assertThat(kept.getLast()).isEqualTo(decision(500));
-        assertThat(kept.stream().filter(Gap.class::isInstance)).hasSize(1);
+        assertThat(retained.getLast()).isEqualTo(decision(500));
+        assertThat(retained.stream().filter(Gap.class::isInstance)).hasSize(1);
         assertThat(outbox.status().bytes()).isLessThanOrEqualTo(SMALL.bytesMax());
     }
 
     @Test
-    void goesOnWhereItWasAfterACleanStart() {
-        joined();
+    void resumesAfterCleanRestart() {
+        openFirstEpoch();
         outbox.add(decision(1), NOW);
         outbox.add(decision(2), NOW);
         write();
@@ -277,8 +277,8 @@ class OutboxTest {
     }
 
     @Test
-    void theLogicalClockOutlivesAcknowledgedReportsAndAWallClockThatJumpsBack() {
-        joined();
+    void logicalClockSurvivesCompactionAndWallClockReset() {
+        openFirstEpoch();
         outbox.add(decision(1), NOW);
         write();
         ack(1, 1, 0);
@@ -293,8 +293,8 @@ class OutboxTest {
     }
 
     @Test
-    void afterDamageWhatWasTakenIsForgottenAndTheRestNumberedAnew() {
-        joined();
+    void dropsAcceptedReportsAndRenumbersRestAfterDamage() {
+        openFirstEpoch();
         for (int i = 1; i <= 4; i++) {
             outbox.add(decision(i), NOW);
         }
@@ -317,8 +317,8 @@ class OutboxTest {
     }
 
     @Test
-    void aReportThatRottedAmongOthersIsAGapInItsPlace() {
-        joined();
+    void replacesCorruptReportWithGap() {
+        openFirstEpoch();
         for (int i = 1; i <= 3; i++) {
             outbox.add(decision(i), NOW);
         }
@@ -337,8 +337,8 @@ class OutboxTest {
     }
 
     @Test
-    void anAcknowledgementOfWhatWasNeverGivenMakesItAskAgain() {
-        joined();
+    void requestsNewEpochOnAckOfUnassignedNumber() {
+        openFirstEpoch();
         outbox.add(decision(1), NOW);
         write();
         ack(1, 100, 0);
@@ -350,19 +350,19 @@ class OutboxTest {
     }
 
     @Test
-    void whatWasSaidOfAnotherAskingIsNotHeard() {
+    void ignoresWelcomeWithWrongNonce() {
         welcome(77, 3, 0, false);
         assertThat(outbox.status().epoch()).isZero();
     }
 
-    private void joined() {
+    private void openFirstEpoch() {
         welcome(1, 1, 0, true);
         write();
     }
 
-    private void welcome(long nonce, long epoch, long formerUpTo, boolean first) {
+    private void welcome(long nonce, long epoch, long previousUpTo, boolean first) {
         outbox.received(
-                new Welcome(TestKeys.signer(1).key(), nonce, epoch, formerUpTo, first, Hlc.ZERO),
+                new Welcome(TestKeys.signer(1).key(), nonce, epoch, previousUpTo, first, Hlc.ZERO),
                 0);
     }
 
@@ -386,10 +386,8 @@ class OutboxTest {
         outbox.written();
     }
 
-    /**
-     * Returns all retained reports, as they appear in the compacted file.
-     */
-    private List<Report> keptReports() {
+    /** Returns all retained reports, as they appear in the compacted file. */
+    private List<Report> retainedReports() {
         outbox.compact();
         return ((Outbox.Rewrite) outbox.pending())
                 .lines().stream()
@@ -419,7 +417,7 @@ class OutboxTest {
     }
 
     @Test
-    void tunnelsAreDecisionsButForNewKeys() {
+    void tunnelReportsAreDecisionsExceptRekeys() {
         var peer = new Subject("beijing", "edge2");
         for (var stage : Stage.values()) {
             var weight = new Report.Tunnel(peer, stage, Way.LAN, Cause.of("why")).weight();

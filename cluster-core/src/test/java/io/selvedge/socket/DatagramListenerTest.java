@@ -15,12 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DatagramListenerTest {
-    /**
-     * A failure while handling one datagram must not stop the listener.
-     */
+    /** A failure while handling one datagram must not stop the listener. */
     @Test
-    void aDatagramThatBreaksItsTakerIsLostAndNoOther() throws IOException, InterruptedException {
-        var heard = new LinkedBlockingQueue<String>();
+    void keepsListeningAfterHandlerThrows() throws IOException, InterruptedException {
+        var received = new LinkedBlockingQueue<String>();
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         try (var channel = DatagramChannel.open().bind(loopback);
                 var sender = DatagramChannel.open().bind(loopback)) {
@@ -28,16 +26,16 @@ class DatagramListenerTest {
                     channel,
                     "test-datagrams",
                     4,
-                    (from, datagram) -> heard.add(taken(sender, from, datagram)));
+                    (from, datagram) -> received.add(handle(sender, from, datagram)));
             for (var text : new String[] {"bad", "deep", "good", "longer"}) {
                 sender.send(UTF_8.encode(text), channel.getLocalAddress());
             }
-            assertThat(heard.poll(30, TimeUnit.SECONDS)).isEqualTo("good");
-            assertThat(heard.poll(30, TimeUnit.SECONDS)).isEqualTo("long");
+            assertThat(received.poll(30, TimeUnit.SECONDS)).isEqualTo("good");
+            assertThat(received.poll(30, TimeUnit.SECONDS)).isEqualTo("long");
         }
     }
 
-    private static String taken(DatagramChannel sender, InetSocketAddress from, Bytes datagram) {
+    private static String handle(DatagramChannel sender, InetSocketAddress from, Bytes datagram) {
         try {
             assertThat(from).isEqualTo(sender.getLocalAddress());
         } catch (IOException closed) {

@@ -28,17 +28,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LineServerTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Duration SHORT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private Path path;
     private LineServer server;
 
     @BeforeEach
     void open() throws IOException {
-        path = folder.resolve("test.sock");
-        server = LineServer.open(path, LineServer.Answers.of(line -> "<" + line + ">"));
+        path = directory.resolve("test.sock");
+        server = LineServer.open(path, LineServer.Handler.of(line -> "<" + line + ">"));
     }
 
     @AfterEach
@@ -48,16 +48,16 @@ class LineServerTest {
     }
 
     @Test
-    void aLineHasItsAnswer() throws IOException {
-        assertThat(ask("status")).isEqualTo("<status>");
-        assertThat(ask("  so spät \r\n")).isEqualTo("<so spät>");
-        assertThat(ask("")).isEqualTo("<>");
+    void respondsToRequestLine() throws IOException {
+        assertThat(request("status")).isEqualTo("<status>");
+        assertThat(request("  so spät \r\n")).isEqualTo("<so spät>");
+        assertThat(request("")).isEqualTo("<>");
         assertThat(Files.getPosixFilePermissions(path))
                 .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
     @Test
-    void aLineWithoutItsEndCountsOnceTheClientHasNoMoreToSay() throws IOException {
+    void acceptsUnterminatedLineAtEndOfInput() throws IOException {
         try (var client = connect()) {
             client.write(UTF_8.encode("status"));
             client.shutdownOutput();
@@ -66,7 +66,7 @@ class LineServerTest {
     }
 
     @Test
-    void whatIsNoLineIsSaidToBeNone() throws IOException {
+    void rejectsOversizedOrNonUtf8Line() throws IOException {
         try (var client = connect()) {
             client.write(UTF_8.encode("x".repeat(LineServer.LINE_MAX + 1)));
             assertThat(read(client)).contains("\"error\"", "longer than 16384 bytes");
@@ -75,14 +75,15 @@ class LineServerTest {
             client.write(ByteBuffer.wrap(new byte[] {(byte) 0xff, '\n'}));
             assertThat(read(client)).contains("\"error\"", "not UTF-8");
         }
-        assertThat(ask("x".repeat(LineServer.LINE_MAX))).hasSize(LineServer.LINE_MAX + 2);
+        assertThat(request("x".repeat(LineServer.LINE_MAX))).hasSize(LineServer.LINE_MAX + 2);
     }
 
     /**
-     * The remaining headers may arrive late. The server must read them, because closing a socket with unread data would discard the response.
+     * The remaining headers may arrive late. The server must read them, because closing a socket
+     * with unread data would discard the response.
      */
     @Test
-    void ofAnHttpRequestTheFirstLineAsks() throws IOException {
+    void usesFirstLineOfHttpRequest() throws IOException {
         try (var client = connect()) {
             client.write(UTF_8.encode("GET / HTTP/1.1\r\nHost: a\r\n"));
             client.write(UTF_8.encode("Long: " + "x".repeat(8_000) + "\r\n\r\n"));
@@ -91,92 +92,90 @@ class LineServerTest {
     }
 
     @Test
-    void aPortIsOfThisMachineAlone() throws IOException {
-        try (var local = LineServer.open(0, LineServer.Answers.of(line -> "<" + line + ">"));
+    void bindsTcpPortOnlyToLoopback() throws IOException {
+        try (var local = LineServer.open(0, LineServer.Handler.of(line -> "<" + line + ">"));
                 var client = SocketChannel.open(local.address())) {
             var address = (InetSocketAddress) local.address();
             assertThat(address.getAddress().isLoopbackAddress()).isTrue();
             client.write(UTF_8.encode("GET / HTTP/1.1\r\n" + "a: b\r\n".repeat(1_000) + "\r\n"));
             assertThat(read(client)).isEqualTo("<GET / HTTP/1.1>");
             assertThatThrownBy(() ->
-                            LineServer.open(address.getPort(), LineServer.Answers.of(_ -> "")))
+                            LineServer.open(address.getPort(), LineServer.Handler.of(_ -> "")))
                     .hasMessageContaining("127.0.0.1:" + address.getPort())
                     .hasMessageContaining("name a free port");
         }
     }
 
-    /**
-     * Idle clients occupy all connection slots. The next client is served after they time out.
-     */
+    /** Idle clients occupy all connection slots. The next client is served after they time out. */
     @Test
-    void clientsThatSayNothingAreCutOff() throws IOException {
+    void disconnectsIdleClients() throws IOException {
         server.close();
-        server = LineServer.open(path, SHORT, LineServer.Answers.of(_ -> "at last"));
-        var mute = new ArrayList<SocketChannel>();
+        server = LineServer.open(path, SHORT_TIMEOUT, LineServer.Handler.of(_ -> "at last"));
+        var idleClients = new ArrayList<SocketChannel>();
         for (int i = 0; i < LineServer.CLIENTS_MAX; i++) {
-            mute.add(connect());
+            idleClients.add(connect());
         }
-        assertThat(ask("status")).isEqualTo("at last");
-        for (var client : mute) {
+        assertThat(request("status")).isEqualTo("at last");
+        for (var client : idleClients) {
             assertThat(read(client)).isEmpty();
             client.close();
         }
     }
 
     @Test
-    void aClientThatDoesNotReadIsCutOff() throws IOException, InterruptedException {
-        var cut = new CountDownLatch(1);
+    void disconnectsClientThatDoesNotRead() throws IOException, InterruptedException {
+        var disconnected = new CountDownLatch(1);
         server.close();
         server =
                 LineServer.open(
                         path,
-                        SHORT,
+                        SHORT_TIMEOUT,
                         (line, out) -> {
                             try {
                                 while (true) {
                                     out.write(new byte[1 << 16]);
                                 }
                             } finally {
-                                cut.countDown();
+                                disconnected.countDown();
                             }
                         });
         try (var client = connect()) {
             client.write(UTF_8.encode("all\n"));
-            cut.await();
+            disconnected.await();
         }
     }
 
     @Test
-    void anAnswerThatFailsIsTheEndOfNothingElse() throws IOException {
+    void keepsServingAfterHandlerException() throws IOException {
         server.close();
         server =
                 LineServer.open(
                         path,
-                        LineServer.Answers.of(line -> Integer.toString(Integer.parseInt(line))));
-        assertThat(ask("one")).isEmpty();
-        assertThat(ask("1")).isEqualTo("1");
+                        LineServer.Handler.of(line -> Integer.toString(Integer.parseInt(line))));
+        assertThat(request("one")).isEmpty();
+        assertThat(request("1")).isEqualTo("1");
     }
 
     @Test
-    void aHandlersErrorTakesNoPlace() throws IOException {
+    void releasesConnectionSlotAfterHandlerError() throws IOException {
         server.close();
         server =
                 LineServer.open(
                         path,
-                        LineServer.Answers.of(line -> {
+                        LineServer.Handler.of(line -> {
                             if (line.equals("deep")) {
                                 throw new StackOverflowError("simulated failure");
                             }
                             return line;
                         }));
         for (int i = 0; i <= LineServer.CLIENTS_MAX; i++) {
-            assertThat(ask("deep")).isEmpty();
+            assertThat(request("deep")).isEmpty();
         }
-        assertThat(ask("1")).isEqualTo("1");
+        assertThat(request("1")).isEqualTo("1");
     }
 
     @Test
-    void aDoorThatFailsOpensAgain() throws IOException {
+    void keepsServingAfterAcceptFails() throws IOException {
         server.close();
         var real = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         real.bind(UnixDomainSocketAddress.of(path));
@@ -186,15 +185,15 @@ class LineServerTest {
                         new OutOfMemoryError("unable to create native thread"));
         server =
                 LineServer.serve(
-                        new FailingDoor(real, failures),
+                        new FailingServerChannel(real, failures),
                         path,
-                        PATIENCE,
-                        LineServer.Answers.of(_ -> "at last"));
-        assertThat(ask("status")).isEqualTo("at last");
+                        TIMEOUT,
+                        LineServer.Handler.of(_ -> "at last"));
+        assertThat(request("status")).isEqualTo("at last");
     }
 
     @Test
-    void whoeverAsksTakesNoAnswerWithoutEnd() throws IOException {
+    void clientRejectsEndlessResponse() throws IOException {
         server.close();
         server =
                 LineServer.open(
@@ -205,11 +204,11 @@ class LineServerTest {
                             }
                         });
         var client = new LineClient(path, Duration.ofSeconds(10));
-        assertThatThrownBy(() -> client.ask("all")).hasMessageContaining("ask for less");
+        assertThatThrownBy(() -> client.request("all")).hasMessageContaining("ask for less");
     }
 
     @Test
-    void whoeverAsksWaitsSoLongAndNoLonger() throws IOException {
+    void clientTimesOutWithoutResponse() throws IOException {
         var end = new CountDownLatch(1);
         server.close();
         server =
@@ -222,35 +221,33 @@ class LineServerTest {
                                 Thread.currentThread().interrupt();
                             }
                         });
-        assertThatThrownBy(() -> new LineClient(path, SHORT).ask("status"))
+        assertThatThrownBy(() -> new LineClient(path, SHORT_TIMEOUT).request("status"))
                 .isInstanceOf(SocketTimeoutException.class)
                 .hasMessageContaining("no answer");
         end.countDown();
         server.close();
-        assertThatThrownBy(() -> ask("status")).isInstanceOf(ConnectException.class);
+        assertThatThrownBy(() -> request("status")).isInstanceOf(ConnectException.class);
     }
 
-    /**
-     * A killed process does not remove its socket file.
-     */
+    /** A killed process does not remove its socket file. */
     @Test
-    void aSocketThatIsLeftOverIsTakenOver() throws IOException {
-        try (var _ = LineServer.open(path, LineServer.Answers.of(_ -> "second"))) {
-            assertThat(ask("who")).isEqualTo("second");
+    void replacesStaleSocketFile() throws IOException {
+        try (var _ = LineServer.open(path, LineServer.Handler.of(_ -> "second"))) {
+            assertThat(request("who")).isEqualTo("second");
         }
     }
 
     @Test
-    void aPathThatIsTooLongSaysWhatToDo() {
-        var deep = folder.resolve("x".repeat(100));
-        assertThatThrownBy(() -> LineServer.open(deep, LineServer.Answers.of(_ -> "")))
+    void rejectsTooLongSocketPathWithHint() {
+        var deep = directory.resolve("x".repeat(100));
+        assertThatThrownBy(() -> LineServer.open(deep, LineServer.Handler.of(_ -> "")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(deep.toString())
                 .hasMessageContaining("less than 90 bytes");
     }
 
-    private String ask(String line) throws IOException {
-        return new String(new LineClient(path, PATIENCE).ask(line), UTF_8);
+    private String request(String line) throws IOException {
+        return new String(new LineClient(path, TIMEOUT).request(line), UTF_8);
     }
 
     private SocketChannel connect() throws IOException {
@@ -260,7 +257,8 @@ class LineServerTest {
     }
 
     /**
-     * Reads the first bytes of a response. The responses in these tests are short enough to arrive in one read.
+     * Reads the first bytes of a response. The responses in these tests are short enough to arrive
+     * in one read.
      */
     private static String read(SocketChannel client) throws IOException {
         var buffer = ByteBuffer.allocate(4096);

@@ -34,9 +34,7 @@ import java.util.TreeSet;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
-/**
- * Generators of random model values for jqwik property tests.
- */
+/** Generators of random model values for jqwik property tests. */
 public final class Arbitraries {
     private static final Map<Class<?>, Arbitrary<Payload>> PAYLOADS =
             Map.ofEntries(
@@ -56,17 +54,17 @@ public final class Arbitraries {
                             any(
                                     subjects()
                                             .list()
-                                            .ofMaxSize(ActiveConnectors.MAX)
+                                            .ofMaxSize(ActiveConnectors.MAX_CONNECTORS)
                                             .map(ActiveConnectors::new))),
                     Map.entry(
                             NatMapping.class,
                             any(
                                     observations()
-                                            .map(seen ->
+                                            .map(observation ->
                                                     new NatMapping(
-                                                            seen.address(),
-                                                            seen.port(),
-                                                            seen.behindNat())))));
+                                                            observation.address(),
+                                                            observation.port(),
+                                                            observation.behindNat())))));
 
     private Arbitraries() {}
 
@@ -78,9 +76,7 @@ public final class Arbitraries {
         return strings().withCharRange('a', 'z').numeric().ofMinLength(1).ofMaxLength(12);
     }
 
-    /**
-     * Generates strings, including empty and non-ASCII strings.
-     */
+    /** Generates strings, including empty and non-ASCII strings. */
     public static Arbitrary<String> texts() {
         return oneOf(
                 names(), net.jqwik.api.Arbitraries.of("", "größe", "节点-1", "\ud83e\uddf5", " "));
@@ -114,7 +110,8 @@ public final class Arbitraries {
     }
 
     /**
-     * Generates IPv4 and IPv6 addresses. It never generates IPv4-mapped IPv6 addresses, which are not distinct addresses.
+     * Generates IPv4 and IPv6 addresses. It never generates IPv4-mapped IPv6 addresses, which are
+     * not distinct addresses.
      */
     public static Arbitrary<IpAddress> addresses() {
         var v6 = bytesOf(15).map(rest -> IpAddress.of(prefixed((byte) 0xfd, rest.toArray())));
@@ -129,15 +126,14 @@ public final class Arbitraries {
                                 .map(length -> masked(address, length)));
     }
 
-    /**
-     * Generates payloads of all types.
-     */
+    /** Generates payloads of all types. */
     public static Arbitrary<Payload> payloads() {
         return oneOf(List.copyOf(PAYLOADS.values()));
     }
 
     /**
      * Generates payloads of the given type.
+     *
      * @throws AssertionError if the type has no generator yet
      */
     public static Arbitrary<Payload> payloads(Class<?> kind) {
@@ -158,24 +154,24 @@ public final class Arbitraries {
 
     public static Arbitrary<Payload.NodeGrant> nodeGrants() {
         var identity = Combinators.combine(recordKeys(), ikeKeys()).as(Map::entry);
-        var places = Combinators.combine(texts(), texts(), texts()).as(List::of);
+        var locations = Combinators.combine(texts(), texts(), texts()).as(List::of);
         var links = Combinators.combine(sets(names()), sets(subjects())).as(Map::entry);
         return Combinators.combine(
                         names(),
                         sets(net.jqwik.api.Arbitraries.of(Role.class)),
-                        places,
+                        locations,
                         addresses(),
                         sets(cidrs()),
                         addresses().list().ofMaxSize(3),
                         links,
                         identity)
-                .as((name, roles, place, fabric, pods, publics, linked, keys) ->
+                .as((name, roles, location, fabric, pods, publics, linked, keys) ->
                         new Payload.NodeGrant(
                                 name,
                                 roles,
-                                place.get(0),
-                                place.get(1),
-                                place.get(2),
+                                location.get(0),
+                                location.get(1),
+                                location.get(2),
                                 fabric,
                                 pods,
                                 publics,
@@ -205,7 +201,7 @@ public final class Arbitraries {
     }
 
     public static Arbitrary<Payload.TrustBundle> trustBundles() {
-        return maps(recordKeys(), limits())
+        return maps(recordKeys(), constraints())
                 .ofMaxSize(4)
                 .map(keys ->
                         new Payload.TrustBundle(
@@ -216,7 +212,7 @@ public final class Arbitraries {
                                         .toList()));
     }
 
-    private static Arbitrary<AuthorityConstraints> limits() {
+    private static Arbitrary<AuthorityConstraints> constraints() {
         Arbitrary<AuthorityConstraints> ofSites =
                 Combinators.combine(sets(names()), sets(cidrs()), cidrs())
                         .as(AuthorityConstraints.OfSites::new);

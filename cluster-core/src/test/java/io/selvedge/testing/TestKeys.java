@@ -13,9 +13,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Provides deterministic Ed25519 key pairs, identified by number.
- */
+/** Provides deterministic Ed25519 key pairs, identified by number. */
 public final class TestKeys {
     private static final Map<Integer, RecordSigner> SIGNERS = new ConcurrentHashMap<>();
 
@@ -28,23 +26,23 @@ public final class TestKeys {
     private static RecordSigner generate(int number) {
         try {
             var generator = KeyPairGenerator.getInstance("Ed25519");
-            generator.initialize(NamedParameterSpec.ED25519, new Constant((byte) number));
+            generator.initialize(NamedParameterSpec.ED25519, new ConstantRandom((byte) number));
             var pair = generator.generateKeyPair();
             byte[] spki = pair.getPublic().getEncoded();
             var key =
                     new RecordKey(
                             Bytes.of(Arrays.copyOfRange(spki, spki.length - 32, spki.length)));
             return new RecordSigner(pair.getPrivate(), key);
-        } catch (GeneralSecurityException everyJavaHasIt) {
-            throw new AssertionError(everyJavaHasIt);
+        } catch (GeneralSecurityException impossible) {
+            throw new AssertionError(impossible);
         }
     }
 
-    private static final class Constant extends SecureRandom {
+    private static final class ConstantRandom extends SecureRandom {
         private static final long serialVersionUID = 1;
         private final byte value;
 
-        private Constant(byte value) {
+        private ConstantRandom(byte value) {
             this.value = value;
         }
 

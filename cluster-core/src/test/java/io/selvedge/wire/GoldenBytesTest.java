@@ -27,7 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Compares the encoding of every record type and message with golden files of the first release. The files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing files.
+ * Compares the encoding of every record type and message with golden files of the first release.
+ * The files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing
+ * files.
  */
 class GoldenBytesTest {
     private static final RecordSigner SIGNER = TestKeys.signer(1);
@@ -50,7 +52,7 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("payloads")
-    void recordsKeepTheirBytes(Payload payload) throws IOException, MalformedRecord {
+    void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecord {
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var version = new Version(1, 42);
 
@@ -60,11 +62,11 @@ class GoldenBytesTest {
         assertThat(record.bytes()).isEqualTo(golden);
         var read = SignedRecord.parse(golden);
         assertThat(new RecordVerifier().test(read)).isTrue();
-        assertThat(read.statement()).contains(new DecodedRecord(record.header(), payload));
+        assertThat(read.decode()).contains(new DecodedRecord(record.header(), payload));
     }
 
     @Test
-    void whatGrantsAndHeadsHaveSinceKeepsItsBytes() throws IOException, MalformedRecord {
+    void backboneAndPublicationFieldsMatchGoldenBytes() throws IOException, MalformedRecord {
         var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var header =
@@ -80,13 +82,13 @@ class GoldenBytesTest {
 
         var golden = golden("NodeGrantOfBackbone", record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
-        assertThat(SignedRecord.parse(golden).statement())
+        assertThat(SignedRecord.parse(golden).decode())
                 .contains(new DecodedRecord(header, payload));
     }
 
     @Test
-    void aGrantThatProvesPossessionKeepsItsBytes() throws IOException, MalformedRecord {
-        var payload = WireExamples.proven();
+    void grantWithProofOfPossessionMatchesGoldenBytes() throws IOException, MalformedRecord {
+        var payload = WireExamples.grantWithProof();
         var record =
                 SIGNER.sign(
                         WireExamples.EDGE1,
@@ -96,25 +98,25 @@ class GoldenBytesTest {
 
         var golden = golden("NodeGrantOfPossession", record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
-        assertThat(SignedRecord.parse(golden).statement())
+        assertThat(SignedRecord.parse(golden).decode())
                 .contains(new DecodedRecord(record.header(), payload));
     }
 
     @ParameterizedTest
     @MethodSource("messages")
-    void messagesKeepTheirBytes(GossipMessage message) throws IOException, MalformedRecord {
+    void gossipMessagesMatchGoldenBytes(GossipMessage message) throws IOException, MalformedRecord {
         var golden = golden(message.getClass().getSimpleName(), GossipCodec.encode(message));
 
         assertThat(GossipCodec.encode(message)).isEqualTo(golden);
         assertThat(GossipCodec.decode(golden)).isEqualTo(message);
-        assertThat(GossipCodec.seemsSummary(golden))
+        assertThat(GossipCodec.looksLikeSummary(golden))
                 .isEqualTo(message instanceof GossipMessage.Summary);
         assertThat(GossipCodec.size(message)).isEqualTo(golden.size());
     }
 
     @ParameterizedTest
     @MethodSource("reports")
-    void reportsKeepTheirBytes(Report report) throws IOException, MalformedRecord {
+    void reportsMatchGoldenBytes(Report report) throws IOException, MalformedRecord {
         var reported = WireExamples.reported(report);
 
         var golden =
@@ -126,8 +128,7 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("reportMessages")
-    void messagesAboutReportsKeepTheirBytes(ReportMessage message)
-            throws IOException, MalformedRecord {
+    void reportMessagesMatchGoldenBytes(ReportMessage message) throws IOException, MalformedRecord {
         var name = "Report" + message.getClass().getSimpleName();
 
         var golden = golden(name, ReportMessageCodec.encode(message));
@@ -137,7 +138,7 @@ class GoldenBytesTest {
     }
 
     @Test
-    void everyKindOfReportHasAnExample() {
+    void everyReportTypeHasExample() {
         var examples = WireExamples.reports().<Class<?>>map(Report::getClass);
         assertThat(examples)
                 .containsExactlyInAnyOrderElementsOf(
@@ -146,10 +147,10 @@ class GoldenBytesTest {
                                 .toList());
     }
 
-    private static Bytes golden(String name, Bytes now) throws IOException {
+    private static Bytes golden(String name, Bytes actual) throws IOException {
         var file = Path.of("src/test/resources/wire/v1", name + ".hex");
         if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(file)) {
-            Files.writeString(file, now.hex() + "\n", US_ASCII);
+            Files.writeString(file, actual.hex() + "\n", US_ASCII);
         }
         return Bytes.ofHex(Files.readString(file, US_ASCII).strip());
     }

@@ -148,50 +148,50 @@ class MalformedRecordTest {
 
     @ParameterizedTest
     @MethodSource("headers")
-    void aHeadOutOfRangeIsRefused(String field, HeaderProto.Builder header) {
+    void rejectsInvalidHeaderField(String field, HeaderProto.Builder header) {
         var body = RecordBodyProto.newBuilder().setHeader(header).build().toByteString();
 
-        assertThat(refusal(signed(body)).field()).isEqualTo(field);
+        assertThat(rejection(signed(body)).field()).isEqualTo(field);
     }
 
     @ParameterizedTest
     @MethodSource({"payloads", "trust"})
-    void aPayloadOutOfRangeIsRefused(int type, String field, MessageLite.Builder payload) {
+    void rejectsInvalidPayloadField(int type, String field, MessageLite.Builder payload) {
         var bytes = Bytes.of(payload.build().toByteArray());
 
-        var refusal =
+        var rejection =
                 catchThrowableOfType(
                         MalformedRecord.class,
                         () -> RecordCodec.payload(new RecordType(type), bytes));
 
-        assertThat(refusal.field()).isEqualTo(field);
+        assertThat(rejection.field()).isEqualTo(field);
     }
 
     @Test
-    void anOversizedRecordIsRefused() {
-        var refusal = refusal(Bytes.of(new byte[RecordCodec.RECORD_SIZE_MAX + 1]));
+    void rejectsOversizedRecord() {
+        var rejection = rejection(Bytes.of(new byte[RecordCodec.RECORD_SIZE_MAX + 1]));
 
-        assertThat(refusal).hasMessage("record: has 16385 bytes; at most 16384");
+        assertThat(rejection).hasMessage("record: has 16385 bytes; at most 16384");
     }
 
     @Test
-    void aRecordWithoutSignatureIsRefused() {
-        assertThat(refusal(Bytes.EMPTY).field()).isEqualTo("signature");
+    void rejectsRecordWithoutSignature() {
+        assertThat(rejection(Bytes.EMPTY).field()).isEqualTo("signature");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "00", "0a05", "0a020102", "1a021a00", "12030a01ff"})
-    void gossipThatIsNoneIsRefused(String hex) {
-        var refusal =
+    void rejectsMalformedGossipMessage(String hex) {
+        var rejection =
                 catchThrowableOfType(
                         MalformedRecord.class, () -> GossipCodec.decode(Bytes.ofHex(hex)));
 
         // "1a021a00" is well-formed: it is a push message with an unknown field and no records.
-        assertThat(refusal == null).isEqualTo("1a021a00".equals(hex));
+        assertThat(rejection == null).isEqualTo("1a021a00".equals(hex));
     }
 
     @Test
-    void unknownTypesAndFieldsTravelOnUntouched() throws MalformedRecord {
+    void preservesUnknownTypesAndFields() throws MalformedRecord {
         var unknownField = ByteString.fromHex("ba0603616263");
         var body =
                 RecordBodyProto.newBuilder()
@@ -208,7 +208,7 @@ class MalformedRecordTest {
         assertThat(RecordCodec.record(parts.body(), parts.signature())).isEqualTo(signed(body));
     }
 
-    private static MalformedRecord refusal(Bytes record) {
+    private static MalformedRecord rejection(Bytes record) {
         return catchThrowableOfType(MalformedRecord.class, () -> RecordCodec.parse(record));
     }
 

@@ -17,14 +17,14 @@ import net.jqwik.api.Provide;
 
 class RecordCodecProperties {
     @Property(tries = 300)
-    void everyPayloadComesBackAsItWas(@ForAll("payloads") Payload payload) throws MalformedRecord {
+    void payloadRoundTrips(@ForAll("payloads") Payload payload) throws MalformedRecord {
         var bytes = RecordCodec.payload(payload);
 
         assertThat(RecordCodec.payload(payload.type(), bytes)).isEqualTo(payload);
     }
 
     @Property(tries = 200)
-    void everyRecordComesBackAsItWas(
+    void recordRoundTrips(
             @ForAll("headers") Header header,
             @ForAll("payloadBytes") Bytes payload,
             @ForAll("signatures") Bytes signature)
@@ -37,10 +37,12 @@ class RecordCodecProperties {
     }
 
     /**
-     * Decoding arbitrary bytes either succeeds or throws {@code MalformedRecord}. It never throws another exception.
+     * Decoding arbitrary bytes either succeeds or throws {@code MalformedRecord}. It never throws
+     * another exception.
      */
     @Property(tries = 500)
-    void noiseIsRefused(@ForAll("payloads") Payload payload, @ForAll byte noise, @ForAll int at) {
+    void corruptPayloadThrowsOnlyMalformedRecord(
+            @ForAll("payloads") Payload payload, @ForAll byte noise, @ForAll int at) {
         byte[] bytes = RecordCodec.payload(payload).toArray();
         if (bytes.length > 0) {
             bytes[Math.floorMod(at, bytes.length)] = noise;
@@ -48,14 +50,15 @@ class RecordCodecProperties {
         for (int type = 1; type <= 9; type++) {
             try {
                 RecordCodec.payload(new RecordType(type), Bytes.of(bytes));
-            } catch (MalformedRecord refused) {
-                assertThat(refused.field()).isNotEmpty();
+            } catch (MalformedRecord malformed) {
+                assertThat(malformed.field()).isNotEmpty();
             }
         }
     }
 
     /**
-     * Derives the payload types from the sealed interface, so that the test fails for a type without a codec or generator.
+     * Derives the payload types from the sealed interface, so that the test fails for a type
+     * without a codec or generator.
      */
     @Provide
     Arbitrary<Payload> payloads() {

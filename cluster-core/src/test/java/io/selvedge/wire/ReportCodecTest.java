@@ -17,14 +17,12 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the decoding of reports from newer software versions and of malformed input.
- */
+/** Tests the decoding of reports from newer software versions and of malformed input. */
 class ReportCodecTest {
     private static final HlcProto HLC = HlcProto.newBuilder().setMillis(7).build();
 
     @Test
-    void whatANewerVersionReportsGoesOnAsItCame() throws MalformedRecord {
+    void preservesUnknownReportType() throws MalformedRecord {
         var newer = Bytes.ofHex("0801" + "12020807" + "fa010178");
         var read = ReportCodec.decode(newer);
         assertThat(read.report()).isEqualTo(new Report.Unknown(newer));
@@ -33,7 +31,7 @@ class ReportCodecTest {
     }
 
     @Test
-    void aStageThatIsNewIsNotTakenForAnOldOne() throws MalformedRecord {
+    void decodesUnknownStageAsUnknownReport() throws MalformedRecord {
         var tunnel = TunnelProto.newBuilder().setPeer("beijing/edge1").setStage(9).setWay(1);
         var bytes =
                 Bytes.of(
@@ -46,7 +44,7 @@ class ReportCodecTest {
     }
 
     @Test
-    void nonsenseIsRefused() {
+    void rejectsMalformedInput() {
         for (var hex :
                 List.of(
                         "ff",
@@ -65,7 +63,7 @@ class ReportCodecTest {
     }
 
     @Test
-    void aLongCauseIsCutToWhatSharesADatagram() {
+    void truncatesLongCause() {
         var cause = Cause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
         assertThat(cause.rule()).hasSize(Cause.TEXT_MAX).endsWith("…");
         assertThat(cause.records()).containsExactly("a", "b", "c", "d");

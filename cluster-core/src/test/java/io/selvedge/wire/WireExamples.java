@@ -34,7 +34,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The values that the golden files encode. Each file is named after the type of its value. Never change an example; add a new example instead.
+ * The values that the golden files encode. Each file is named after the type of its value. Never
+ * change an example; add a new example instead.
  */
 final class WireExamples {
     static final Subject EDGE1 = new Subject("beijing", "5f0c8d2e-edge1");
@@ -104,7 +105,7 @@ final class WireExamples {
         var scope = new Scope.OfNode(EDGE1);
         var hash = Bytes.ofHex("000102030405060708090a0b0c0d0e0f");
         var eight = Bytes.ofHex("f0f1f2f3f4f5f6f7");
-        var held = new GossipMessage.Held(hash, new Version(1, 7), hash);
+        var listed = new GossipMessage.ListedRecord(hash, new Version(1, 7), hash);
         return Stream.of(
                 new GossipMessage.Summary(eight, Bytes.EMPTY, hash),
                 new GossipMessage.Agreed(hash),
@@ -112,7 +113,7 @@ final class WireExamples {
                 new GossipMessage.Buckets(scope, 3, 2, Bytes.ofLongs(0, -1)),
                 new GossipMessage.Digests(
                         eight, null, List.of(new GossipMessage.ScopeDigest(scope, hash))),
-                new GossipMessage.Listing(scope, null, hash, List.of(held)),
+                new GossipMessage.Listing(scope, null, hash, List.of(listed)),
                 new GossipMessage.Push(List.of(Bytes.ofHex("0a00"), Bytes.EMPTY)),
                 new GossipMessage.Pull(scope, List.of(hash)),
                 new GossipMessage.Detour());
@@ -171,7 +172,7 @@ final class WireExamples {
         return grant(backbone, Bytes.EMPTY);
     }
 
-    static Payload proven() {
+    static Payload grantWithProof() {
         return grant(List.of(), Bytes.ofHex("33".repeat(136)));
     }
 
@@ -190,7 +191,7 @@ final class WireExamples {
                 RecordKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
                 possession,
-                CloudAccess.PODS,
+                CloudAccess.PODS_ONLY,
                 0);
     }
 

@@ -10,8 +10,11 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Writes an OCI archive for each container image and an SBOM for each of its architectures, and prints the image sizes.
- * <p>The arguments are the directory that contains {@code layers/ARCHITECTURE/LAYER}, the version, and the file that lists the libraries of the build.
+ * Writes an OCI archive for each container image and an SBOM for each of its architectures, and
+ * prints the image sizes.
+ *
+ * <p>The arguments are the directory that contains {@code layers/ARCHITECTURE/LAYER}, the version,
+ * and the file that lists the libraries of the build.
  */
 public final class ImageBuild {
     private ImageBuild() {}
@@ -22,19 +25,20 @@ public final class ImageBuild {
         var sbom = new Sbom(Path.of(arguments[2]));
         var work = out.resolve("layers");
         List<Path> architectures;
-        try (var folders = Files.list(work)) {
-            architectures = folders.sorted().toList();
+        try (var directories = Files.list(work)) {
+            architectures = directories.sorted().toList();
         }
         System.out.printf("%-21s%-34s%s%n", "IMAGE", "COMPRESSED", "DIGEST");
         for (var image : ShippedImage.values()) {
             var archive = new OciArchive();
             var sizes = new StringBuilder();
-            for (var folder : architectures) {
-                var architecture = folder.toFile().getName();
-                var single = work.resolve("single.tar");
-                image.of(folder, version)
+            for (var directory : architectures) {
+                var architecture = directory.toFile().getName();
+                var singleArchTar = work.resolve("single.tar");
+                image.containerBuilder(directory, version)
                         .containerize(
-                                Containerizer.to(TarImage.at(single).named(image.title()))
+                                Containerizer.to(
+                                                TarImage.at(singleArchTar).named(image.imageName()))
                                         .setOfflineMode(true)
                                         .setBaseImageLayersCache(work.resolve("cache"))
                                         .setApplicationLayersCache(work.resolve("cache")));
@@ -43,15 +47,17 @@ public final class ImageBuild {
                                 Locale.ROOT,
                                 "%s %.1f MB  ",
                                 architecture,
-                                archive.add(single, architecture) / 1e6));
+                                archive.add(singleArchTar, architecture) / 1e6));
                 sbom.write(
-                        out.resolve("%s.%s.cdx.json".formatted(image.title(), architecture)),
-                        image.title(),
+                        out.resolve("%s.%s.cdx.json".formatted(image.imageName(), architecture)),
+                        image.imageName(),
                         version,
-                        image.layers(folder));
+                        image.layers(directory));
             }
-            var digest = archive.write(out.resolve(image.title() + ".tar"), image.title(), version);
-            System.out.printf("%-21s%-34s%s%n", image.title(), sizes, digest);
+            var digest =
+                    archive.write(
+                            out.resolve(image.imageName() + ".tar"), image.imageName(), version);
+            System.out.printf("%-21s%-34s%s%n", image.imageName(), sizes, digest);
         }
     }
 }

@@ -18,7 +18,9 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
- * Combines the single-architecture image archives that Jib writes into one multi-architecture tar file in the OCI image layout. The output is reproducible: the same images always produce the same bytes. All content is buffered in memory.
+ * Combines the single-architecture image archives that Jib writes into one multi-architecture tar
+ * file in the OCI image layout. The output is reproducible: the same images always produce the same
+ * bytes. All content is buffered in memory.
  */
 final class OciArchive {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -28,11 +30,12 @@ final class OciArchive {
     private final ArrayNode manifests = JSON.createArrayNode();
 
     /**
-     * Adds a single-architecture image archive written by Jib, and returns the total size of its blobs in bytes, which is the amount that a node downloads.
+     * Adds a single-architecture image archive written by Jib, and returns the total size of its
+     * blobs in bytes, which is the amount that a node downloads.
      */
-    long add(Path single, String architecture) throws IOException {
+    long add(Path singleArchTar, String architecture) throws IOException {
         long size = 0;
-        try (var tar = new TarArchiveInputStream(Files.newInputStream(single))) {
+        try (var tar = new TarArchiveInputStream(Files.newInputStream(singleArchTar))) {
             for (var entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
                 var content = tar.readAllBytes();
                 if (entry.getName().equals("index.json")) {
@@ -51,18 +54,16 @@ final class OciArchive {
         return size;
     }
 
-    /**
-     * Writes the multi-architecture archive to a file and returns the digest of the image.
-     */
+    /** Writes the multi-architecture archive to a file and returns the digest of the image. */
     String write(Path file, String name, String tag) throws IOException {
-        var all = index(manifests);
-        var digest = Digests.computeDigest(new ByteArrayInputStream(all)).getDigest();
-        files.put("blobs/sha256/" + digest.getHash(), all);
+        var indexBytes = index(manifests);
+        var digest = Digests.computeDigest(new ByteArrayInputStream(indexBytes)).getDigest();
+        files.put("blobs/sha256/" + digest.getHash(), indexBytes);
         ObjectNode image =
                 JSON.createObjectNode()
                         .put("mediaType", INDEX)
                         .put("digest", digest.toString())
-                        .put("size", all.length);
+                        .put("size", indexBytes.length);
         image.putObject("annotations")
                 .put("io.containerd.image.name", "localhost/" + name + ":" + tag)
                 .put("org.opencontainers.image.ref.name", tag);

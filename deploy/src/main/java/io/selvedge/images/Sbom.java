@@ -16,7 +16,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Writes the software bill of materials (SBOM) of a container image in CycloneDX 1.6 format. The SBOM lists the Debian packages and jars in the image's layers.
+ * Writes the software bill of materials (SBOM) of a container image in CycloneDX 1.6 format. The
+ * SBOM lists the Debian packages and jars in the image's layers.
  */
 final class Sbom {
     private static final Pattern ARTIFACT =
@@ -26,13 +27,12 @@ final class Sbom {
 
     private record Component(String type, String name, String version, String purl) {}
 
-    /**
-     * The Maven dependencies of the build, keyed by jar file name.
-     */
+    /** The Maven dependencies of the build, keyed by jar file name. */
     private final Map<String, Component> jars = new HashMap<>();
 
     /**
      * Reads the list of libraries that may appear in an image.
+     *
      * @param libraries the output file of Maven's {@code dependency:list}
      */
     Sbom(Path libraries) throws IOException {
@@ -64,9 +64,10 @@ final class Sbom {
         for (var layer : layers) {
             try (var files = Files.walk(layer)) {
                 for (var each : files.filter(Files::isRegularFile).toList()) {
-                    var folder = each.resolveSibling("");
-                    if (folder.endsWith("status.d") || folder.endsWith("dist/lib")) {
-                        var component = folder.endsWith("status.d") ? ofPackage(each) : ofJar(each);
+                    var directory = each.resolveSibling("");
+                    if (directory.endsWith("status.d") || directory.endsWith("dist/lib")) {
+                        var component =
+                                directory.endsWith("status.d") ? ofPackage(each) : ofJar(each);
                         components.put(component.purl(), component);
                     }
                 }
@@ -109,13 +110,13 @@ final class Sbom {
                 version,
                 "pkg:deb/debian/%s@%s?arch=%s&distro=debian-13&upstream=%s"
                         .formatted(
-                                encoded(name),
-                                encoded(version),
+                                urlEncode(name),
+                                urlEncode(version),
                                 fields.get("Architecture"),
-                                encoded(source)));
+                                urlEncode(source)));
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("%7E", "~");
     }
 }

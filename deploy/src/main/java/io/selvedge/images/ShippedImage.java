@@ -20,7 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A container image that Selvedge releases. Each image is built from scratch, and the layers that change least often come first.
+ * A container image that Selvedge releases. Each image is built from scratch, and the layers that
+ * change least often come first.
  */
 enum ShippedImage {
     EDGE("/usr/lib/selvedge/bin/entrypoint", "tools java edge-libraries edge edge-archive"),
@@ -30,9 +31,10 @@ enum ShippedImage {
     STRONGSWAN("/provide", "strongswan");
 
     /**
-     * The unprivileged default user and group of the images. A pod that needs more privileges must request them in its spec.
+     * The unprivileged default user and group of the images. A pod that needs more privileges must
+     * request them in its spec.
      */
-    private static final String NOBODY = "65532:65532";
+    private static final String NON_ROOT_USER = "65532:65532";
 
     private static final Map<String, String> ENVIRONMENT =
             new TreeMap<>(
@@ -48,12 +50,13 @@ enum ShippedImage {
         this.layers = layers;
     }
 
-    String title() {
+    String imageName() {
         return "selvedge-" + name().toLowerCase(Locale.ROOT);
     }
 
     /**
-     * Returns the layer directories of this image for one architecture. Class data sharing (CDS) archive layers are optional and are skipped if they do not exist.
+     * Returns the layer directories of this image for one architecture. Class data sharing (CDS)
+     * archive layers are optional and are skipped if they do not exist.
      */
     List<Path> layers(Path architecture) {
         return Stream.of(layers.split(" "))
@@ -62,16 +65,16 @@ enum ShippedImage {
                 .toList();
     }
 
-    JibContainerBuilder of(Path architecture, String version) throws IOException {
+    JibContainerBuilder containerBuilder(Path architecture, String version) throws IOException {
         var image =
                 Jib.fromScratch()
                         .setFormat(ImageFormat.OCI)
                         .setPlatforms(
                                 Set.of(new Platform(architecture.toFile().getName(), "linux")))
-                        .setUser(NOBODY)
+                        .setUser(NON_ROOT_USER)
                         .setEntrypoint(entrypoint)
                         .setEnvironment(ENVIRONMENT)
-                        .addLabel("org.opencontainers.image.title", title())
+                        .addLabel("org.opencontainers.image.title", imageName())
                         .addLabel("org.opencontainers.image.version", version);
         for (var layer : layers(architecture)) {
             image.addFileEntriesLayer(layer(layer));
@@ -79,14 +82,14 @@ enum ShippedImage {
         return image;
     }
 
-    private static FileEntriesLayer layer(Path folder) throws IOException {
-        var layer = FileEntriesLayer.builder().setName(folder.toFile().getName());
-        try (var files = Files.walk(folder)) {
+    private static FileEntriesLayer layer(Path directory) throws IOException {
+        var layer = FileEntriesLayer.builder().setName(directory.toFile().getName());
+        try (var files = Files.walk(directory)) {
             files.filter(Files::isRegularFile)
                     .forEach(file ->
                             layer.addEntry(
                                     file,
-                                    AbsoluteUnixPath.get("/" + folder.relativize(file)),
+                                    AbsoluteUnixPath.get("/" + directory.relativize(file)),
                                     FilePermissions.fromOctalString(
                                             Files.isExecutable(file) ? "755" : "644")));
         }

@@ -9,10 +9,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's request to the Fabric entity for resources that must be unique: a fabric address, pod CIDRs and keys.
+ * A node's request to the Fabric entity for resources that must be unique: a fabric address, pod
+ * CIDRs and keys.
  *
  * @param admitted the intent revision that added the node, or added it again after a removal
- * @param podCidrs the pod CIDRs in the node's manifest; if empty, an edge gets pod CIDRs from the pod pools
+ * @param podCidrs the pod CIDRs in the node's manifest; if empty, an edge gets pod CIDRs from the
+ *     pod pools
  * @param keys the node's public keys, or null if the node is not registered yet
  */
 public record AllocationClaim(

@@ -3,6 +3,7 @@
 package io.selvedge.actors.allocation;
 
 /**
- * A node's addresses and keys that are missing from a restored journal and were recovered from the node's published grant.
+ * A node's addresses and keys that are missing from a restored journal and were recovered from the
+ * node's published grant.
  */
-public record LostAllocation(String uid, String name, Allocation had, NodeKeys keys) {}
+public record LostAllocation(String uid, String name, NodeAllocation had, NodeKeys keys) {}

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The public keys that a node is registered with.
  *
- * @param possession the node's {@link io.selvedge.replication.record.ProofOfPossession} for this authority, or empty if the node provided none
+ * @param possession the node's {@link io.selvedge.replication.record.ProofOfPossession} for this
+ *     authority, or empty if the node provided none
  */
 public record NodeKeys(
         RecordKey recordKey,

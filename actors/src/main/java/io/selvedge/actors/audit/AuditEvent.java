@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A journaled entity event, converted to the form that is written to the audit tables.
  *
- * @param standings the changes that the event makes to the entity's current facts
+ * @param changes the changes that the event makes to the entity's current facts
  * @param name the entity's display name from this event on, or null if the event sets no name
  */
-public record AuditEvent(HistoryEntry entry, List<FactChange> standings, @Nullable String name) {
+public record AuditEvent(HistoryEntry entry, List<FactChange> changes, @Nullable String name) {
     public AuditEvent {
-        standings = List.copyOf(standings);
+        changes = List.copyOf(changes);
     }
 
     public EntityId entity() {
@@ -23,15 +23,17 @@ public record AuditEvent(HistoryEntry entry, List<FactChange> standings, @Nullab
     }
 
     /**
-     * Returns this event with its timestamp corrected for wrong clocks. An authority decision, or a node's report that is dated later than its arrival, gets its arrival time, but no earlier than the entity's previous event. Other reports are unchanged.
+     * Returns this event with its timestamp corrected for wrong clocks. An authority decision, or a
+     * node's report that is dated later than its arrival, gets its arrival time, but no earlier
+     * than the entity's previous event. Other reports are unchanged.
      */
-    AuditEvent after(Hlc before) {
-        var heard = new Hlc(Math.max(0, entry.receivedAt().toEpochMilli()), 0);
+    AuditEvent withCorrectedTime(Hlc previous) {
+        var received = new Hlc(Math.max(0, entry.receivedAt().toEpochMilli()), 0);
         boolean isDecided = entry.reporter() == null;
-        if (!isDecided && entry.happened().millis() <= heard.millis()) {
+        if (!isDecided && entry.happened().millis() <= received.millis()) {
             return this;
         }
-        return new AuditEvent(entry.at(heard.max(before)), standings, name);
+        return new AuditEvent(entry.at(received.max(previous)), changes, name);
     }
 
     /**

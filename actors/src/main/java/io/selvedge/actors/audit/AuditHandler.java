@@ -13,8 +13,8 @@ import akka.stream.javadsl.Sink;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.persistence.EntityNames;
 import io.selvedge.actors.persistence.JournalSession;
+import io.selvedge.actors.persistence.PersistenceIds;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,9 +22,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes a batch of journal events to the audit tables, in the same transaction that stores the projection's offset.
+ * Writes a batch of journal events to the audit tables, in the same transaction that stores the
+ * projection's offset.
  *
- * <p>The journal reader skips a sequence number that does not appear within a few seconds, for example when a cloud node freezes between writing and committing. If a later event of the same entity reveals such a gap, this handler reads the missing events directly from the journal.
+ * <p>The journal reader skips a sequence number that does not appear within a few seconds, for
+ * example when a cloud node freezes between writing and committing. If a later event of the same
+ * entity reveals such a gap, this handler reads the missing events directly from the journal.
  */
 final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, JournalSession> {
     private final ActorSystem<?> system;
@@ -41,33 +44,35 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
     public void process(JournalSession session, List<EventEnvelope<Object>> events)
             throws Exception {
         session.withConnection(connection -> {
-            var recorder = new JdbcRecorder(connection);
-            var last = new HashMap<EntityId, JdbcRecorder.Last>();
-            var happenings = new ArrayList<AuditEvent>();
+            var recorder = new JdbcAuditRecorder(connection);
+            var last = new HashMap<EntityId, JdbcAuditRecorder.Position>();
+            var auditEvents = new ArrayList<AuditEvent>();
             for (var event : events) {
-                var entity = EntityNames.of(event.persistenceId());
+                var entity = PersistenceIds.of(event.persistenceId());
                 var known = last.containsKey(entity) ? last.get(entity) : recorder.last(entity);
-                for (var fresh : since(known.sequence(), entity, event)) {
-                    var next = fresh.after(known.happened());
-                    happenings.add(next);
-                    known = known.and(next.entry());
+                for (var fresh : unrecordedEvents(known.sequence(), entity, event)) {
+                    var next = fresh.withCorrectedTime(known.happened());
+                    auditEvents.add(next);
+                    known = known.advance(next.entry());
                 }
                 last.put(entity, known);
             }
-            recorder.record(happenings);
-            return happenings.size();
+            recorder.record(auditEvents);
+            return auditEvents.size();
         });
     }
 
     /**
-     * Returns the given event and any earlier events of its entity that are not yet in the audit tables.
+     * Returns the given event and any earlier events of its entity that are not yet in the audit
+     * tables.
      */
-    private List<AuditEvent> since(long known, EntityId entity, EventEnvelope<Object> event)
+    private List<AuditEvent> unrecordedEvents(
+            long known, EntityId entity, EventEnvelope<Object> event)
             throws JsonProcessingException {
         long sequence = event.sequenceNr();
         var fresh = new ArrayList<AuditEvent>();
         if (sequence > known + 1) {
-            fresh.addAll(lacking(entity, known + 1, sequence - 1));
+            fresh.addAll(readMissing(entity, known + 1, sequence - 1));
         }
         if (sequence > known) {
             fresh.add(read(entity, sequence, event.event(), event.timestamp()));
@@ -75,22 +80,28 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
         return fresh;
     }
 
-    private List<AuditEvent> lacking(EntityId entity, long from, long to)
+    private List<AuditEvent> readMissing(EntityId entity, long from, long to)
             throws JsonProcessingException {
-        system.log().warn("audit projection of {} missed events {} to {}; reading them directly from" + " the journal", entity, from, to);
+        system.log()
+                .warn(
+                        "audit projection of {} missed events {} to {}; reading them directly from"
+                                + " the journal",
+                        entity,
+                        from,
+                        to);
         var journal =
                 PersistenceQuery.get(Adapter.toClassic(system))
                         .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
         var found =
-                journal.currentEventsByPersistenceId(EntityNames.of(entity).id(), from, to)
+                journal.currentEventsByPersistenceId(PersistenceIds.of(entity).id(), from, to)
                         .runWith(Sink.seq(), system)
                         .toCompletableFuture()
                         .join();
-        var happenings = new ArrayList<AuditEvent>();
+        var auditEvents = new ArrayList<AuditEvent>();
         for (var event : found) {
-            happenings.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));
+            auditEvents.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));
         }
-        return happenings;
+        return auditEvents;
     }
 
     private AuditEvent read(EntityId entity, long sequence, Object event, long timestamp)

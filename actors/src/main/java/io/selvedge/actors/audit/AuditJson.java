@@ -7,25 +7,23 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.model.Cause;
 
-/**
- * Converts facts and causes to and from the JSON that is stored in the audit tables.
- */
+/** Converts facts and causes to and from the JSON that is stored in the audit tables. */
 final class AuditJson {
     private static final ObjectMapper MAPPER =
             new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
     private AuditJson() {}
 
-    static Fact fact(String json) {
-        return read(json, Fact.class);
+    static AuditFact fact(String json) {
+        return read(json, AuditFact.class);
     }
 
     static Cause cause(String json) {
         return read(json, Cause.class);
     }
 
-    static String text(Fact fact) {
-        return write(fact, Fact.class);
+    static String text(AuditFact fact) {
+        return write(fact, AuditFact.class);
     }
 
     static String text(Cause cause) {

@@ -15,9 +15,9 @@ import akka.projection.jdbc.javadsl.JdbcProjection;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.EntityNames;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.Slice;
+import io.selvedge.actors.persistence.PersistenceIds;
+import io.selvedge.actors.persistence.ProjectionSlice;
 import io.selvedge.membership.ClusterComponent;
 import java.time.Duration;
 import java.util.List;
@@ -26,38 +26,42 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Runs the Akka projections that copy journal events into the audit tables. There is one projection per slice of each entity kind. Each projection runs on one cloud node and fails over to another. Rows and offsets commit in one transaction, so every event is recorded exactly once.
+ * Runs the Akka projections that copy journal events into the audit tables. There is one projection
+ * per slice of each entity kind. Each projection runs on one cloud node and fails over to another.
+ * Rows and offsets commit in one transaction, so every event is recorded exactly once.
  */
 public final class AuditProjections implements ClusterComponent {
     /**
-     * The maximum number of events that a projection writes in one transaction. A smaller batch is written when the batch timeout expires.
+     * The maximum number of events that a projection writes in one transaction. A smaller batch is
+     * written when the batch timeout expires.
      */
-    private static final int GROUP = 200;
+    private static final int BATCH_SIZE = 200;
 
-    private static final Duration GROUPED_WITHIN = Duration.ofMillis(100);
+    private static final Duration BATCH_TIMEOUT = Duration.ofMillis(100);
     private static final Duration BACKOFF_MIN = Duration.ofMillis(500);
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(10);
     private static final String NAME = "audit";
 
     /**
-     * The delay before the audit projections start. Entities recover from the same journal at startup and take priority, because callers wait for their decisions.
+     * The delay before the audit projections start. Entities recover from the same journal at
+     * startup and take priority, because callers wait for their decisions.
      */
-    private static final Duration HEAD_START = Duration.ofSeconds(3);
+    private static final Duration START_DELAY = Duration.ofSeconds(3);
 
     private final Journal journal;
-    private final BooleanSupplier waits;
+    private final BooleanSupplier shouldWait;
 
-    /**
-     * The input of one projection: one slice of the events of one entity kind.
-     */
-    record Source(EntityKind kind, Slice slice) {
+    /** The input of one projection: one slice of the events of one entity kind. */
+    record Source(EntityKind kind, ProjectionSlice slice) {
         static final List<Source> ALL =
                 Stream.of(EntityKind.values())
-                        .flatMap(kind -> Slice.all().stream().map(slice -> new Source(kind, slice)))
+                        .flatMap(kind ->
+                                ProjectionSlice.all().stream()
+                                        .map(slice -> new Source(kind, slice)))
                         .toList();
 
         String tag() {
-            return slice.tag(EntityNames.kind(kind));
+            return slice.tag(PersistenceIds.kind(kind));
         }
     }
 
@@ -68,11 +72,12 @@ public final class AuditProjections implements ClusterComponent {
     /**
      * Creates audit projections whose start is delayed while more urgent work is pending.
      *
-     * @param waits returns whether more urgent work is pending; polled until it first returns false
+     * @param shouldWait returns whether more urgent work is pending; polled until it first returns
+     *     false
      */
-    public AuditProjections(Journal journal, BooleanSupplier waits) {
+    public AuditProjections(Journal journal, BooleanSupplier shouldWait) {
         this.journal = journal;
-        this.waits = waits;
+        this.shouldWait = shouldWait;
     }
 
     @Override
@@ -89,9 +94,9 @@ public final class AuditProjections implements ClusterComponent {
         var _ =
                 system.scheduler()
                         .scheduleOnce(
-                                HEAD_START,
+                                START_DELAY,
                                 () -> {
-                                    if (waits.getAsBoolean()) {
+                                    if (shouldWait.getAsBoolean()) {
                                         startLater(system);
                                     } else {
                                         start(system);
@@ -122,7 +127,7 @@ public final class AuditProjections implements ClusterComponent {
                                 journal::session,
                                 () -> new AuditHandler(system),
                                 system)
-                        .withGroup(GROUP, GROUPED_WITHIN)
+                        .withGroup(BATCH_SIZE, BATCH_TIMEOUT)
                         .withRestartBackoff(BACKOFF_MIN, BACKOFF_MAX, 0.2));
     }
 }

@@ -9,42 +9,50 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries the audit log that is derived from the authority's journal: the history of each entity, and the status of the fabric at a past time.
+ * Queries the audit log that is derived from the authority's journal: the history of each entity,
+ * and the status of the fabric at a past time.
  *
- * <p>Times come from the fabric's hybrid logical clock, so an event that a node reports hours later appears at the time when it happened. Results lag the journal by about a second. Implementations are thread-safe. Methods may block on the database and throw {@link AuditUnavailable} if it fails.
+ * <p>Times come from the fabric's hybrid logical clock, so an event that a node reports hours later
+ * appears at the time when it happened. Results lag the journal by about a second. Implementations
+ * are thread-safe. Methods may block on the database and throw {@link AuditUnavailable} if it
+ * fails.
  */
 public interface AuditTrail {
-    /**
-     * The maximum number of history entries that one query returns.
-     */
-    int LIMIT_MAX = 10_000;
+    /** The maximum number of history entries that one query returns. */
+    int MAX_LIMIT = 10_000;
 
-    Found history(Query query);
+    HistoryResult history(Query query);
 
     FabricStatus statusAt(Instant moment);
 
     /**
-     * Returns the current status of the fabric, including events that a fast clock has dated in the future.
+     * Returns the current status of the fabric, including events that a fast clock has dated in the
+     * future.
      */
     default FabricStatus status(Instant now) {
         return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);
     }
 
     /**
-     * Returns the time of the first audit event, or null if there is no event. This scans the whole history.
+     * Returns the time of the first audit event, or null if there is no event. This scans the whole
+     * history.
      */
-    @Nullable Instant beginning();
+    @Nullable Instant firstEventTime();
 
     /**
      * A query for the history entries of one entity.
      *
      * @param kind the kind of entity, or null to match any kind
-     * @param name the name of a node, a Community or a service ({@code namespace/service}), or a tunnel's two nodes ({@code one|other}); a node's subject is also accepted as its name
+     * @param name the name of a node, a Community or a service ({@code namespace/service}), or a
+     *     tunnel's two nodes ({@code one|other}); a node's subject is also accepted as its name
      * @param since the earliest time, inclusive, or null for no lower bound
      * @param until the latest time, exclusive, or null for no upper bound
-     * @param after selects only entries with a higher sequence number, which lets a caller follow new entries
-     * @param limit the maximum number of entries: the most recent entries, or the first journaled entries if {@code after} is set
-     * @param notes whether to include the bookkeeping events that the authority journals to avoid losing node reports
+     * @param after selects only entries with a higher sequence number, which lets a caller follow
+     *     new entries
+     * @param limit the maximum number of entries: the most recent entries, or the first journaled
+     *     entries if {@code after} is set
+     * @param notes whether to include the bookkeeping events that the authority journals to avoid
+     *     losing node reports
      */
     record Query(
             @Nullable EntityKind kind,
@@ -54,47 +62,45 @@ public interface AuditTrail {
             long after,
             int limit,
             boolean notes) {
-        /**
-         * The names of the bookkeeping events that track the delivery of node reports.
-         */
-        static final Set<String> NOTES = Set.of("told", "epoch-opened");
+        /** The names of the bookkeeping events that track the delivery of node reports. */
+        static final Set<String> BOOKKEEPING_EVENTS = Set.of("told", "epoch-opened");
 
         public Query {
             if (after < 0) {
-                throw new IllegalArgumentException("the sequence number to start after must not be negative, but is " + after);
-            }
-            if (limit < 1 || limit > LIMIT_MAX) {
                 throw new IllegalArgumentException(
-                        "the limit must be between 1 and %d entries, but is %d".formatted(LIMIT_MAX, limit));
+                        "the sequence number to start after must not be negative, but is " + after);
+            }
+            if (limit < 1 || limit > MAX_LIMIT) {
+                throw new IllegalArgumentException(
+                        "the limit must be between 1 and %d entries, but is %d"
+                                .formatted(MAX_LIMIT, limit));
             }
         }
 
         public static Query of(@Nullable EntityKind kind, String name) {
-            return new Query(kind, name, null, null, 0, LIMIT_MAX, true);
+            return new Query(kind, name, null, null, 0, MAX_LIMIT, true);
         }
     }
 
     /**
-     * The result of a history query: the entries, or the reason why the name did not identify one entity.
+     * The result of a history query: the entries, or the reason why the name did not identify one
+     * entity.
      */
-    sealed interface Found {
-        /**
-         * The matching history entries, in the order in which they happened.
-         */
-        record Entries(List<HistoryEntry> entries) implements Found {
+    sealed interface HistoryResult {
+        /** The matching history entries, in the order in which they happened. */
+        record Entries(List<HistoryEntry> entries) implements HistoryResult {
             public Entries {
                 entries = List.copyOf(entries);
             }
         }
 
         /**
-         * The result if no entity has the queried name. {@code near} lists similar names, closest first.
+         * The result if no entity has the queried name. {@code near} lists similar names, closest
+         * first.
          */
-        record Unknown(String name, List<String> near) implements Found {}
+        record Unknown(String name, List<String> near) implements HistoryResult {}
 
-        /**
-         * The result if entities of several kinds have the queried name.
-         */
-        record Ambiguous(String name, List<EntityKind> kinds) implements Found {}
+        /** The result if entities of several kinds have the queried name. */
+        record Ambiguous(String name, List<EntityKind> kinds) implements HistoryResult {}
     }
 }

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-/**
- * Thrown when the audit database is unreachable or returns invalid data.
- */
+/** Thrown when the audit database is unreachable or returns invalid data. */
 public final class AuditUnavailable extends RuntimeException {
     AuditUnavailable(Exception cause) {
         super("failed to query the audit database: " + cause.getMessage(), cause);

@@ -18,20 +18,22 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a journaled entity event to an audit event. An instance collects the event's human-readable summary, its cause and its changes to the entity's facts.
+ * Converts a journaled entity event to an audit event. An instance collects the event's
+ * human-readable summary, its cause and its changes to the entity's facts.
  *
- * @param account the reporting node and the report's timestamps, or null for a decision of the authority
+ * @param origin the reporting node and the report's timestamps, or null for a decision of the
+ *     authority
  */
 record EventMapper(
-        String says,
+        String summary,
         @Nullable Cause cause,
-        @Nullable Told account,
-        List<FactChange> standings,
+        @Nullable Origin origin,
+        List<FactChange> changes,
         @Nullable String name) {
     /**
      * The node that reported an event, and the times at which the event happened and was received.
      */
-    record Told(String reporter, Instant nodeTime, Hlc happened, Instant receivedAt) {}
+    record Origin(String reporter, Instant nodeTime, Hlc happened, Instant receivedAt) {}
 
     /**
      * Converts an event of any entity kind to an audit event.
@@ -42,22 +44,22 @@ record EventMapper(
     static AuditEvent read(
             EntityId entity, long sequence, Object event, Instant writtenAt, String details) {
         var read = read(entity, event);
-        var told = read.account;
+        var reported = read.origin;
         var entry =
                 new HistoryEntry(
                         entity,
                         sequence,
-                        word(event),
-                        read.says,
-                        told == null
+                        eventName(event),
+                        read.summary,
+                        reported == null
                                 ? new Hlc(Math.max(0, writtenAt.toEpochMilli()), 0)
-                                : told.happened(),
-                        told == null ? null : told.nodeTime(),
-                        told == null ? writtenAt : told.receivedAt(),
-                        told == null ? null : told.reporter(),
+                                : reported.happened(),
+                        reported == null ? null : reported.nodeTime(),
+                        reported == null ? writtenAt : reported.receivedAt(),
+                        reported == null ? null : reported.reporter(),
                         read.cause,
                         details);
-        return new AuditEvent(entry, read.standings, read.name);
+        return new AuditEvent(entry, read.changes, read.name);
     }
 
     private static EventMapper read(EntityId entity, Object event) {
@@ -66,50 +68,49 @@ record EventMapper(
             case NodeEvent of -> NodeEventMapper.read(entity, of);
             case TunnelEvent of -> TunnelEventMapper.read(entity, of);
             case ResourceEvent of -> ResourceEventMapper.read(of);
-            default -> said(event.toString());
+            default -> summarize(event.toString());
         };
     }
 
-    static EventMapper said(String says) {
-        return new EventMapper(TextSanitizer.of(says), null, null, List.of(), null);
+    static EventMapper summarize(String summary) {
+        return new EventMapper(TextSanitizer.of(summary), null, null, List.of(), null);
     }
 
     static EventMapper published(SignedRecord record) {
-        return said("published record " + name(record)).because(of(record, "published"));
+        return summarize("published record " + name(record)).because(of(record, "published"));
     }
 
     static EventMapper recovered(SignedRecord record) {
-        return said("recovered record " + name(record) + " from the fabric").because(of(record, "recovered"));
+        return summarize("recovered record " + name(record) + " from the fabric")
+                .because(of(record, "recovered"));
     }
 
     EventMapper because(@Nullable Cause why) {
-        var shown =
+        var sanitized =
                 why == null
                         ? null
                         : Cause.of(
                                 TextSanitizer.of(why.rule()),
                                 why.records().stream().map(TextSanitizer::of).toList());
-        return new EventMapper(says, shown, account, standings, name);
+        return new EventMapper(summary, sanitized, origin, changes, name);
     }
 
-    /**
-     * Sets the event's cause to the given rule and intent version.
-     */
-    EventMapper wanted(IntentVersion mandate, String rule) {
-        var version = new Version(mandate.epoch(), mandate.revision());
+    /** Sets the event's cause to the given rule and intent version. */
+    EventMapper causedByIntent(IntentVersion intent, String rule) {
+        var version = new Version(intent.epoch(), intent.revision());
         return because(Cause.of(rule, List.of("intent@" + version)));
     }
 
-    EventMapper told(Told by) {
-        return new EventMapper(says, cause, by, standings, name);
+    EventMapper reportedBy(Origin reportOrigin) {
+        return new EventMapper(summary, cause, reportOrigin, changes, name);
     }
 
-    EventMapper standing(FactChange... since) {
-        return new EventMapper(says, cause, account, List.of(since), name);
+    EventMapper withChanges(FactChange... factChanges) {
+        return new EventMapper(summary, cause, origin, List.of(factChanges), name);
     }
 
-    EventMapper named(String now) {
-        return new EventMapper(says, cause, account, standings, now);
+    EventMapper withName(String displayName) {
+        return new EventMapper(summary, cause, origin, changes, displayName);
     }
 
     private static Cause of(SignedRecord record, String rule) {
@@ -121,9 +122,10 @@ record EventMapper(
     }
 
     /**
-     * Returns the event's class name in kebab case, for example {@code node-admitted} for {@code NodeAdmitted}.
+     * Returns the event's class name in kebab case, for example {@code node-admitted} for {@code
+     * NodeAdmitted}.
      */
-    private static String word(Object event) {
+    private static String eventName(Object event) {
         return event.getClass()
                 .getSimpleName()
                 .replaceAll("(?<=[a-z])(?=[A-Z])", "-")

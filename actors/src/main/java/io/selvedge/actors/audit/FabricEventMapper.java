@@ -2,54 +2,59 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.said;
+import static io.selvedge.actors.audit.EventMapper.summarize;
 
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.persistence.EntityNames;
+import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.model.Intent.FabricIntent;
 import java.util.Collection;
 import java.util.List;
 
-/**
- * Converts the events of the Fabric entity to audit events.
- */
+/** Converts the events of the Fabric entity to audit events. */
 final class FabricEventMapper {
     private FabricEventMapper() {}
 
     static EventMapper read(FabricEvent event) {
         return switch (event) {
             case FabricEvent.Created(var cluster, _, var cidr) ->
-                    said("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
+                    summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
             case FabricEvent.Intended(var revision, var digest, var fabric) ->
-                    said("intent revision %d accepted (digest %s)".formatted(revision, digest))
-                            .standing(new FactChange("settings", fact(fabric)));
+                    summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
+                            .withChanges(new FactChange("settings", fact(fabric)));
             case FabricEvent.IntendedInPart(var revision) ->
-                    said("intent revision %d accepted as one part of a large change".formatted(revision));
+                    summarize(
+                            "intent revision %d accepted as one part of a large change"
+                                    .formatted(revision));
             case FabricEvent.NodeAdmitted(var name, var uid, _) ->
-                    said("node %s (uid %s) added to the fabric".formatted(name, uid));
-            case FabricEvent.NodeDismissed(var name) -> said("node " + name + " removed from the fabric");
+                    summarize("node %s (uid %s) added to the fabric".formatted(name, uid));
+            case FabricEvent.NodeDismissed(var name) ->
+                    summarize("node " + name + " removed from the fabric");
             case FabricEvent.Named(var entity) ->
-                    said(
+                    summarize(
                             "%s %s seen for the first time"
-                                    .formatted(EntityNames.kind(entity.kind()), entity.id()));
+                                    .formatted(PersistenceIds.kind(entity.kind()), entity.id()));
             case FabricEvent.AddressGiven(var uid, var address) ->
-                    said("node %s was allocated fabric address %s".formatted(uid, address));
+                    summarize("node %s was allocated fabric address %s".formatted(uid, address));
             case FabricEvent.PodsGiven(var uid, var cidr) ->
-                    said("node %s was allocated pod CIDR %s from a pod pool".formatted(uid, cidr));
-            case FabricEvent.PodsClaimed(var uid, var mandate, var cidrs) ->
-                    said("node %s claimed pod CIDRs %s".formatted(uid, texts(cidrs)))
-                            .wanted(mandate, "declared in a manifest");
-            case FabricEvent.KeysClaimed(var uid, _) -> said("keys of node " + uid + " registered");
-            case FabricEvent.KeySpent(var key) -> said("revoked key " + key + " blocked from reuse");
+                    summarize(
+                            "node %s was allocated pod CIDR %s from a pod pool"
+                                    .formatted(uid, cidr));
+            case FabricEvent.PodsClaimed(var uid, var version, var cidrs) ->
+                    summarize("node %s claimed pod CIDRs %s".formatted(uid, texts(cidrs)))
+                            .causedByIntent(version, "declared in a manifest");
+            case FabricEvent.KeysClaimed(var uid, _) ->
+                    summarize("keys of node " + uid + " registered");
+            case FabricEvent.KeySpent(var key) ->
+                    summarize("revoked key " + key + " blocked from reuse");
             case FabricEvent.EpochBegun(var epoch) ->
-                    said("authority epoch %d started".formatted(epoch));
+                    summarize("authority epoch %d started".formatted(epoch));
             case FabricEvent.Recovered(var record) -> EventMapper.recovered(record);
             case FabricEvent.Published(var record) -> EventMapper.published(record);
         };
     }
 
-    private static Fact.OfFabric fact(FabricIntent fabric) {
-        return new Fact.OfFabric(
+    private static AuditFact.OfFabric fact(FabricIntent fabric) {
+        return new AuditFact.OfFabric(
                 fabric.cluster(),
                 texts(fabric.clusterCidrs()),
                 texts(fabric.serviceCidrs()),

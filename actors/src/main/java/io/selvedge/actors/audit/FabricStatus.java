@@ -2,13 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.Fact.OfFabric;
+import io.selvedge.actors.audit.AuditFact.OfFabric;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of the fabric at one point in time, according to the audit log. All lists are sorted by name.
+ * The status of the fabric at one point in time, according to the audit log. All lists are sorted
+ * by name.
  *
  * @param fabric the fabric's settings, or null if the fabric did not exist yet
  */
@@ -30,9 +31,7 @@ public record FabricStatus(
         return new FabricStatus(moment, fabric, nodes, tunnels, communities, services);
     }
 
-    /**
-     * Returns whether the status is empty, as it is before the fabric's first event.
-     */
+    /** Returns whether the status is empty, as it is before the fabric's first event. */
     public boolean hasNothing() {
         return fabric == null && nodes.isEmpty() && communities.isEmpty() && services.isEmpty();
     }
@@ -41,7 +40,8 @@ public record FabricStatus(
      * The status of a node that was declared at the queried time.
      *
      * @param fabricAddress the node's fabric address, or null if none was allocated yet
-     * @param problem the reason why the node's allocation was rejected, or null if there is no problem
+     * @param problem the reason why the node's allocation was rejected, or null if there is no
+     *     problem
      */
     public record Node(
             String name,
@@ -57,7 +57,8 @@ public record FabricStatus(
             @Nullable String problem) {}
 
     /**
-     * The status of a tunnel between two named nodes. If the two ends report different states, the tunnel has the worse state.
+     * The status of a tunnel between two named nodes. If the two ends report different states, the
+     * tunnel has the worse state.
      *
      * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
      */
@@ -69,19 +70,13 @@ public record FabricStatus(
             boolean backbone,
             List<End> ends) {}
 
-    /**
-     * The state of a tunnel as reported by one of its two nodes.
-     */
+    /** The state of a tunnel as reported by one of its two nodes. */
     public record End(String reporter, TunnelHealth state, String detail, Instant since) {}
 
-    /**
-     * The status of a Community, with the names of its member nodes.
-     */
+    /** The status of a Community, with the names of its member nodes. */
     public record Community(String name, Instant since, List<String> members) {}
 
-    /**
-     * The status of a service, with its number of pods.
-     */
+    /** The status of a service, with its number of pods. */
     public record Service(
             String name, Instant since, List<String> clusterIps, List<String> ports, int pods) {}
 }

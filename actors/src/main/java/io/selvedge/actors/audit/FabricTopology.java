@@ -8,19 +8,16 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The sites of the fabric and the tunnels between its nodes at one point in time. Both lists are sorted by name.
+ * The sites of the fabric and the tunnels between its nodes at one point in time. Both lists are
+ * sorted by name.
  */
 public record FabricTopology(Instant at, List<Site> sites, List<Link> links) {
-    /**
-     * A site and its nodes. A node without a site is listed as a site of its own.
-     */
+    /** A site and its nodes. A node without a site is listed as a site of its own. */
     public record Site(String name, List<Node> nodes) {}
 
     public record Node(String name, List<String> roles) {}
 
-    /**
-     * A tunnel between two nodes that at least one of the nodes has planned.
-     */
+    /** A tunnel between two nodes that at least one of the nodes has planned. */
     public record Link(String low, String high, TunnelHealth state, Instant since) {}
 
     public static FabricTopology of(FabricStatus status) {

@@ -9,11 +9,13 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event in the audit history of an entity, with a human-readable summary for the history command.
+ * One event in the audit history of an entity, with a human-readable summary for the history
+ * command.
  *
  * @param sequence the event's position in the entity's journal, starting at 1
  * @param event the event's name, such as {@code declared} or {@code established}
- * @param happened the time of the event on the fabric's hybrid logical clock, which orders the history
+ * @param happened the time of the event on the fabric's hybrid logical clock, which orders the
+ *     history
  * @param nodeTime the time on the reporting node's clock, or null for a decision of the authority
  * @param receivedAt the time at which the authority received the report or made the decision
  * @param reporter the reporting node, or null for a decision of the authority

@@ -12,7 +12,10 @@ import java.util.Set;
 /**
  * Sorts the history entries of one entity into the order in which they happened.
  *
- * <p>Entries are sorted by time, except for the removal of a tunnel. The two nodes of a tunnel poll its state at different times and have different clocks. A tunnel works only while both nodes have it, so one node's report of a working tunnel is placed before the other node's removal, regardless of the timestamps.
+ * <p>Entries are sorted by time, except for the removal of a tunnel. The two nodes of a tunnel poll
+ * its state at different times and have different clocks. A tunnel works only while both nodes have
+ * it, so one node's report of a working tunnel is placed before the other node's removal,
+ * regardless of the timestamps.
  */
 final class HistoryOrder {
     static final Comparator<HistoryEntry> BY_TIME =
@@ -20,14 +23,12 @@ final class HistoryOrder {
 
     private static final String PLANNED = "planned";
     private static final String REMOVED = "removed";
-    private static final Set<String> CARRYING =
+    private static final Set<String> TUNNEL_UP_EVENTS =
             Set.of("established", "relayed", "moved", "rekeyed");
 
     private HistoryOrder() {}
 
-    /**
-     * Tracks the most recent history entries that one node of a tunnel reported.
-     */
+    /** Tracks the most recent history entries that one node of a tunnel reported. */
     private static final class End {
         int planned = -1;
         int removed = -1;
@@ -54,10 +55,10 @@ final class HistoryOrder {
                 case PLANNED -> own.planned = i;
                 case REMOVED -> own.removed = i;
                 default -> {
-                    if (CARRYING.contains(entry.event())) {
+                    if (TUNNEL_UP_EVENTS.contains(entry.event())) {
                         for (var other : ends.values()) {
-                            boolean sameLife = own.planned < other.removed;
-                            if (sameLife && other.last.event().equals(REMOVED)) {
+                            boolean sameTunnel = own.planned < other.removed;
+                            if (sameTunnel && other.last.event().equals(REMOVED)) {
                                 ordered.remove(other.last);
                                 ordered.add(other.last);
                             }

@@ -6,37 +6,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Computes the nodes of a relational interval tree (Kriegel, Pötke and Seidl, 2000). The tree finds all time intervals that contain a given time with about two dozen lookups in ordinary SQL indexes, regardless of the number of intervals.
+ * Computes the nodes of a relational interval tree (Kriegel, Pötke and Seidl, 2000). The tree finds
+ * all time intervals that contain a given time with about two dozen lookups in ordinary SQL
+ * indexes, regardless of the number of intervals.
  *
- * <p>Every millisecond is a node of one virtual binary tree. An interval is stored under the topmost node that it contains.
+ * <p>Every millisecond is a node of one virtual binary tree. An interval is stored under the
+ * topmost node that it contains.
  */
 final class IntervalTreeNode {
-    /**
-     * The special tree node of intervals that have not ended. It does not represent a time.
-     */
+    /** The special tree node of intervals that have not ended. It does not represent a time. */
     static final long OPEN = -1;
 
-    /**
-     * The special tree node of intervals without a fact. Queries never search this node.
-     */
-    static final long GONE = -2;
+    /** The special tree node of intervals without a fact. Queries never search this node. */
+    static final long NO_FACT = -2;
 
-    /**
-     * The end time of an open interval, which is later than any real time.
-     */
+    /** The end time of an open interval, which is later than any real time. */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final int LEVELS = 43;
 
-    /**
-     * The latest time that the interval tree can represent, in the year 2248.
-     */
+    /** The latest time that the interval tree can represent, in the year 2248. */
     static final long LATEST = (1L << LEVELS) - 1;
 
     private IntervalTreeNode() {}
 
     /**
-     * Returns the tree node of the interval from {@code begins} (inclusive, at least 1) to {@code ends} (exclusive), both in milliseconds.
+     * Returns the tree node of the interval from {@code begins} (inclusive, at least 1) to {@code
+     * ends} (exclusive), both in milliseconds.
      */
     static long of(long begins, long ends) {
         if (ends == NEVER) {
@@ -49,15 +45,14 @@ final class IntervalTreeNode {
         return last & -Long.highestOneBit((begins - 1) ^ last);
     }
 
-    /**
-     * Returns the tree nodes before {@code moment} whose intervals may extend past that time.
-     */
+    /** Returns the tree nodes before {@code moment} whose intervals may extend past that time. */
     static List<Long> before(long moment) {
         return ancestors(moment).stream().filter(node -> node < moment).toList();
     }
 
     /**
-     * Returns the tree nodes at or after {@code moment} whose intervals may have started by that time.
+     * Returns the tree nodes at or after {@code moment} whose intervals may have started by that
+     * time.
      */
     static List<Long> from(long moment) {
         return ancestors(moment).stream().filter(node -> node >= moment).toList();

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.StatusAssembly.Stood;
+import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.persistence.Sql;
@@ -19,11 +19,14 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers audit queries from the tables that {@link JdbcRecorder} fills in the journal's database.
+ * Answers audit queries from the tables that {@link JdbcAuditRecorder} fills in the journal's
+ * database.
  */
 public final class JdbcAuditTrail implements AuditTrail {
-    private static final String NOTES =
-            Query.NOTES.stream().map("'%s'"::formatted).collect(Collectors.joining(", "));
+    private static final String BOOKKEEPING_EVENTS =
+            Query.BOOKKEEPING_EVENTS.stream()
+                    .map("'%s'"::formatted)
+                    .collect(Collectors.joining(", "));
 
     private final DataSource database;
 
@@ -37,12 +40,12 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     @Override
-    public Found history(Query query) {
+    public HistoryResult history(Query query) {
         try (var connection = database.getConnection()) {
-            return switch (new JdbcNames(connection).meant(query.kind(), query.name())) {
-                case DisplayNames.Meant.Not(var why) -> why;
-                case DisplayNames.Meant.Entity(var id) ->
-                        new Found.Entries(entries(connection, id, query));
+            return switch (new JdbcNameResolver(connection).resolve(query.kind(), query.name())) {
+                case EntityNameResolver.Resolution.Unresolved(var why) -> why;
+                case EntityNameResolver.Resolution.Entity(var id) ->
+                        new HistoryResult.Entries(entries(connection, id, query));
             };
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
@@ -52,16 +55,16 @@ public final class JdbcAuditTrail implements AuditTrail {
     @Override
     public FabricStatus statusAt(Instant moment) {
         long millis = Math.clamp(moment.toEpochMilli(), 1, IntervalTreeNode.LATEST);
-        var assembly = new StatusAssembly();
+        var builder = new FabricStatusBuilder();
         try (var connection = database.getConnection()) {
             // In auto-commit mode, the PostgreSQL driver loads all rows before it returns the first
             // row.
             connection.setAutoCommit(false);
-            try (var query = connection.prepareStatement(standing(millis))) {
+            try (var query = connection.prepareStatement(factsAtSql(millis))) {
                 query.setFetchSize(1_000);
                 try (var rows = query.executeQuery()) {
                     while (rows.next()) {
-                        assembly.add(stood(rows));
+                        builder.add(datedFact(rows));
                     }
                 }
             } finally {
@@ -71,11 +74,11 @@ public final class JdbcAuditTrail implements AuditTrail {
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
         }
-        return assembly.at(moment);
+        return builder.at(moment);
     }
 
     @Override
-    public @Nullable Instant beginning() {
+    public @Nullable Instant firstEventTime() {
         try (var connection = database.getConnection();
                 var query = connection.prepareStatement("SELECT MIN(happened) FROM history");
                 var rows = query.executeQuery()) {
@@ -87,9 +90,11 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     /**
-     * Builds the SQL query for the facts that are valid at a time. The numbers are computed here, so they are safe to inline, which lets both H2 and PostgreSQL plan the query for the actual values.
+     * Builds the SQL query for the facts that are valid at a time. The numbers are computed here,
+     * so they are safe to inline, which lets both H2 and PostgreSQL plan the query for the actual
+     * values.
      */
-    private static String standing(long millis) {
+    private static String factsAtSql(long millis) {
         var select = "SELECT kind, entity, begins, fact FROM standing s ";
         var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";
         var parts = new ArrayList<String>();
@@ -115,8 +120,8 @@ public final class JdbcAuditTrail implements AuditTrail {
                 .collect(Collectors.joining(", "));
     }
 
-    private static Stood stood(ResultSet row) throws SQLException {
-        return new Stood(
+    private static DatedFact datedFact(ResultSet row) throws SQLException {
+        return new DatedFact(
                 new EntityId(EntityKind.valueOf(row.getString(1)), row.getString(2)),
                 Instant.ofEpochMilli(row.getLong(3)),
                 AuditJson.fact(row.getString(4)));
@@ -127,7 +132,9 @@ public final class JdbcAuditTrail implements AuditTrail {
         var sql =
                 "SELECT * FROM history WHERE kind = ? AND entity = ? AND sequence_number > ?"
                         + " AND happened >= ? AND happened < ?"
-                        + (query.notes() ? "" : " AND event NOT IN (%s)".formatted(NOTES))
+                        + (query.notes()
+                                ? ""
+                                : " AND event NOT IN (%s)".formatted(BOOKKEEPING_EVENTS))
                         + (query.after() > 0
                                 ? " ORDER BY kind, entity, sequence_number"
                                 : " ORDER BY kind, entity, happened DESC, tick DESC,"
@@ -146,20 +153,20 @@ public final class JdbcAuditTrail implements AuditTrail {
                         query.limit()));
     }
 
-    private static long millis(@Nullable Instant bound, long without) {
-        return bound == null ? without : bound.toEpochMilli();
+    private static long millis(@Nullable Instant bound, long fallback) {
+        return bound == null ? fallback : bound.toEpochMilli();
     }
 
     private static HistoryEntry entry(EntityId id, ResultSet row) throws SQLException {
         long nodeTime = row.getLong("node_time");
-        boolean isTold = !row.wasNull();
+        boolean isReported = !row.wasNull();
         return new HistoryEntry(
                 id,
                 row.getLong("sequence_number"),
                 row.getString("event"),
                 row.getString("says"),
                 new Hlc(row.getLong("happened"), row.getInt("tick")),
-                isTold ? Instant.ofEpochMilli(nodeTime) : null,
+                isReported ? Instant.ofEpochMilli(nodeTime) : null,
                 Instant.ofEpochMilli(row.getLong("received_at")),
                 row.getString("reporter"),
                 cause(row),

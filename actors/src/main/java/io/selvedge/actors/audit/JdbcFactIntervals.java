@@ -10,12 +10,14 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the time interval during which each audit fact is valid. A new fact ends the interval of the previous fact. A fact that arrives late and belongs between two others is valid until the following fact starts.
+ * Stores the time interval during which each audit fact is valid. A new fact ends the interval of
+ * the previous fact. A fact that arrives late and belongs between two others is valid until the
+ * following fact starts.
  */
 final class JdbcFactIntervals implements AutoCloseable {
-    private static final String OF_PART =
+    private static final String FROM_PART =
             " FROM standing WHERE kind = ? AND entity = ? AND part = ?";
-    private static final String BACKWARDS = " ORDER BY kind, entity, part, begins DESC LIMIT 1";
+    private static final String LATEST_FIRST = " ORDER BY kind, entity, part, begins DESC LIMIT 1";
 
     private final PreparedStatement before;
     private final PreparedStatement next;
@@ -23,41 +25,44 @@ final class JdbcFactIntervals implements AutoCloseable {
     private final PreparedStatement delete;
     private final PreparedStatement insert;
 
-    private record Interval(long begins, long ends, @Nullable Fact fact) {}
+    private record Interval(long begins, long ends, @Nullable AuditFact fact) {}
 
     JdbcFactIntervals(Connection connection) throws SQLException {
         before =
                 connection.prepareStatement(
-                        "SELECT begins, ends, fact" + OF_PART + " AND begins <= ?" + BACKWARDS);
+                        "SELECT begins, ends, fact"
+                                + FROM_PART
+                                + " AND begins <= ?"
+                                + LATEST_FIRST);
         next =
                 connection.prepareStatement(
                         "SELECT begins"
-                                + OF_PART
+                                + FROM_PART
                                 + " AND begins > ? ORDER BY kind, entity, part, begins LIMIT 1");
         update =
                 connection.prepareStatement(
                         "UPDATE standing SET ends = ?, fork = ?"
                                 + " WHERE kind = ? AND entity = ? AND part = ? AND begins = ?");
-        delete = connection.prepareStatement("DELETE" + OF_PART + " AND begins = ?");
+        delete = connection.prepareStatement("DELETE" + FROM_PART + " AND begins = ?");
         insert =
                 connection.prepareStatement(
                         "INSERT INTO standing (kind, entity, part, begins, ends, fork, fact)"
                                 + " VALUES (?, ?, ?, ?, ?, ?, ?)");
     }
 
-    void record(AuditEvent happening) throws SQLException {
-        for (var standing : happening.standings()) {
-            record(happening, standing);
+    void record(AuditEvent event) throws SQLException {
+        for (var change : event.changes()) {
+            record(event, change);
         }
     }
 
-    private void record(AuditEvent happening, FactChange standing) throws SQLException {
-        var kind = happening.entity().kind().name();
-        var id = happening.entity().id();
-        var part = standing.part();
-        long begins = happening.millis();
+    private void record(AuditEvent event, FactChange change) throws SQLException {
+        var kind = event.entity().kind().name();
+        var id = event.entity().id();
+        var part = change.part();
+        long begins = event.millis();
         var earlier = Sql.rows(Sql.bind(before, kind, id, part, begins), this::interval);
-        Fact previous = null;
+        AuditFact previous = null;
         long ends;
         if (earlier.isEmpty()) {
             var later = Sql.rows(Sql.bind(next, kind, id, part, begins), row -> row.getLong(1));
@@ -66,7 +71,7 @@ final class JdbcFactIntervals implements AutoCloseable {
             var interval = earlier.getFirst();
             previous = interval.fact();
             ends = interval.ends();
-            if (standing.goesOn(previous)) {
+            if (change.confirms(previous)) {
                 return;
             }
             if (interval.begins() == begins) {
@@ -77,14 +82,14 @@ final class JdbcFactIntervals implements AutoCloseable {
                 Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
             }
         }
-        var fact = standing.after(previous);
+        var fact = change.after(previous);
         var json = fact == null ? null : AuditJson.text(fact);
         Sql.bind(insert, kind, id, part, begins, ends, treeNode(fact, begins, ends), json)
                 .executeUpdate();
     }
 
-    private static long treeNode(@Nullable Fact fact, long begins, long ends) {
-        return fact == null ? IntervalTreeNode.GONE : IntervalTreeNode.of(begins, ends);
+    private static long treeNode(@Nullable AuditFact fact, long begins, long ends) {
+        return fact == null ? IntervalTreeNode.NO_FACT : IntervalTreeNode.of(begins, ends);
     }
 
     private Interval interval(ResultSet row) throws SQLException {

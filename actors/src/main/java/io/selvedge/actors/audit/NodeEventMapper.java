@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.EventMapper.said;
+import static io.selvedge.actors.audit.EventMapper.summarize;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
-import io.selvedge.actors.audit.EventMapper.Told;
+import io.selvedge.actors.audit.EventMapper.Origin;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
@@ -16,66 +16,73 @@ import io.selvedge.model.Subject;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Converts the events of a Node entity, including the node's own reports, to audit events.
- */
+/** Converts the events of a Node entity, including the node's own reports, to audit events. */
 final class NodeEventMapper {
-    private static final String WANTED = "wanted";
-    private static final String ALLOTTED = "allotted";
-    private static final String PROBLEM = "problem";
+    private static final String DECLARATION_PART = "wanted";
+    private static final String ALLOCATION_PART = "allotted";
+    private static final String PROBLEM_PART = "problem";
 
     private NodeEventMapper() {}
 
     static EventMapper read(EntityId node, NodeEvent event) {
         return switch (event) {
-            case NodeEvent.Declared(var mandate, var spec) ->
-                    said("node %s declared %s".formatted(spec.node().name(), place(spec)))
-                            .wanted(mandate, "declared in a manifest")
-                            .standing(new FactChange(WANTED, fact(spec)))
-                            .named(spec.node().name());
-            case NodeEvent.Removed(var mandate, var why) ->
-                    said("node removed from the fabric")
-                            .wanted(mandate, says(why))
-                            .standing(
-                                    new FactChange(WANTED, null),
-                                    new FactChange(ALLOTTED, null),
-                                    new FactChange(PROBLEM, null));
-            case NodeEvent.Granted(_, var given) -> {
-                var pods = texts(given.podCidrs());
-                yield said("allocated fabric address %s and pod CIDRs %s".formatted(given.fabricAddress(), pods))
-                        .standing(
+            case NodeEvent.Declared(var version, var spec) ->
+                    summarize(
+                                    "node %s declared %s"
+                                            .formatted(spec.node().name(), rolesAndSite(spec)))
+                            .causedByIntent(version, "declared in a manifest")
+                            .withChanges(new FactChange(DECLARATION_PART, fact(spec)))
+                            .withName(spec.node().name());
+            case NodeEvent.Removed(var version, var why) ->
+                    summarize("node removed from the fabric")
+                            .causedByIntent(version, describe(why))
+                            .withChanges(
+                                    new FactChange(DECLARATION_PART, null),
+                                    new FactChange(ALLOCATION_PART, null),
+                                    new FactChange(PROBLEM_PART, null));
+            case NodeEvent.Granted(_, var allocation) -> {
+                var pods = texts(allocation.podCidrs());
+                yield summarize(
+                                "allocated fabric address %s and pod CIDRs %s"
+                                        .formatted(allocation.fabricAddress(), pods))
+                        .withChanges(
                                 new FactChange(
-                                        ALLOTTED,
-                                        new Fact.Allotted(given.fabricAddress().toString(), pods),
+                                        ALLOCATION_PART,
+                                        new AuditFact.Allotted(
+                                                allocation.fabricAddress().toString(), pods),
                                         true),
-                                new FactChange(PROBLEM, null));
+                                new FactChange(PROBLEM_PART, null));
             }
             case NodeEvent.Refused(_, var problem) ->
-                    said(problem).standing(new FactChange(PROBLEM, new Fact.Problem(problem)));
+                    summarize(problem)
+                            .withChanges(
+                                    new FactChange(PROBLEM_PART, new AuditFact.Problem(problem)));
             case NodeEvent.Recovered(var record) -> EventMapper.recovered(record);
             case NodeEvent.Published(var record) -> EventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
-                    said("report numbering restarted in epoch %d".formatted(epoch));
+                    summarize("report numbering restarted in epoch %d".formatted(epoch));
             case NodeEvent.Missed(var first, var last, var at, var hlc, var receivedAt) ->
-                    said("reports %d to %d of the node were lost".formatted(first.number(), last))
-                            .told(new Told(node.id(), at, hlc, receivedAt));
+                    summarize(
+                                    "reports %d to %d of the node were lost"
+                                            .formatted(first.number(), last))
+                            .reportedBy(new Origin(node.id(), at, hlc, receivedAt));
             case NodeEvent.Reported it ->
-                    said(says(it.understood()))
-                            .because(cause(it.understood()))
-                            .told(
-                                    new Told(
+                    summarize(describe(it.decodedReport()))
+                            .because(cause(it.decodedReport()))
+                            .reportedBy(
+                                    new Origin(
                                             node.id(),
                                             it.what().at(),
                                             it.what().hlc(),
                                             it.receivedAt()));
             case NodeEvent.Told(var peer, var upTo) ->
-                    said(
+                    summarize(
                             "reports about the tunnel to %s were journaled up to report %s"
                                     .formatted(peer.uid(), upTo));
         };
     }
 
-    private static String says(@Nullable RemovalReason why) {
+    private static String describe(@Nullable RemovalReason why) {
         return switch (why) {
             case REVOKED -> "the node's keys were revoked";
             case UNDECLARED -> "the node's manifest was deleted";
@@ -83,19 +90,22 @@ final class NodeEventMapper {
         };
     }
 
-    private static String says(Report report) {
+    private static String describe(Report report) {
         return switch (report) {
             case Report.Started _ -> "node agent started";
             case Report.PlanChanged(var added, var removed, _) ->
-                    "desired state changed: %d resources or peers added, %d removed".formatted(added, removed);
-            case Report.Tunnel(var peer, var stage, var way, _) ->
-                    TunnelEventMapper.says(stage, way) + " (peer " + peer.uid() + ")";
+                    "desired state changed: %d resources or peers added, %d removed"
+                            .formatted(added, removed);
+            case Report.Tunnel(var peer, var stage, var path, _) ->
+                    TunnelEventMapper.describe(stage, path) + " (peer " + peer.uid() + ")";
             case Report.Inventory(_, var peers, _) ->
                     peers.isEmpty()
                             ? "the node has no planned tunnels"
                             : peers.stream()
                                     .map(Subject::uid)
-                                    .collect(Collectors.joining(", ", "the node has planned tunnels to ", ""));
+                                    .collect(
+                                            Collectors.joining(
+                                                    ", ", "the node has planned tunnels to ", ""));
             case Report.RecordRefused(var from, var times, _) ->
                     times == 1
                             ? "rejected a record from %s".formatted(from)
@@ -105,12 +115,16 @@ final class NodeEventMapper {
                             ? "repaired configuration drift in " + driver
                             : "repaired configuration drift in %s (%d operations)"
                                     .formatted(driver, operations);
-            case Report.Fault(var part, var mended, _) ->
-                    "component '%s' %s".formatted(part, mended ? "recovered from a fault" : "has a fault");
+            case Report.Fault(var part, var fixed, _) ->
+                    "component '%s' %s"
+                            .formatted(part, fixed ? "recovered from a fault" : "has a fault");
             case Report.Gap(var why, var numbers, _) ->
                     switch (why) {
-                        case NO_ROOM -> "dropped %d reports because the outbox was full".formatted(numbers);
-                        case DISK -> "lost at least %d reports that were stored on the node's disk".formatted(numbers);
+                        case NO_ROOM ->
+                                "dropped %d reports because the outbox was full".formatted(numbers);
+                        case DISK ->
+                                "lost at least %d reports that were stored on the node's disk"
+                                        .formatted(numbers);
                     };
             case Report.Unknown _ -> "received a report that requires a newer version of Selvedge";
         };
@@ -128,16 +142,16 @@ final class NodeEventMapper {
         };
     }
 
-    private static String place(NodeSpec spec) {
+    private static String rolesAndSite(NodeSpec spec) {
         var roles = String.join(" and ", texts(spec.node().roles()));
         return spec.node().site().isEmpty()
                 ? "as " + roles
                 : "as %s at site %s".formatted(roles, spec.node().site());
     }
 
-    private static Fact.OfNode fact(NodeSpec spec) {
+    private static AuditFact.OfNode fact(NodeSpec spec) {
         var node = spec.node();
-        return new Fact.OfNode(
+        return new AuditFact.OfNode(
                 node.name(),
                 texts(node.roles()),
                 node.site(),

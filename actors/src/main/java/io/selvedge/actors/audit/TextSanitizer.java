@@ -5,7 +5,8 @@ package io.selvedge.actors.audit;
 import java.util.regex.Pattern;
 
 /**
- * Replaces control characters in text that nodes report. Databases cannot store NUL in a text column, and a node must not be able to send escape sequences to an operator's terminal.
+ * Replaces control characters in text that nodes report. Databases cannot store NUL in a text
+ * column, and a node must not be able to send escape sequences to an operator's terminal.
  */
 final class TextSanitizer {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");

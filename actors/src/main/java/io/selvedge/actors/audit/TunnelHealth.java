@@ -6,7 +6,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Locale;
 
 /**
- * The state of a tunnel in the audit log, ordered from worst to best. If the two nodes of a tunnel report different states, the worse state applies.
+ * The state of a tunnel in the audit log, ordered from worst to best. If the two nodes of a tunnel
+ * report different states, the worse state applies.
  */
 public enum TunnelHealth {
     @JsonProperty("refused")

@@ -12,52 +12,50 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Remembers the desired state that each entity has acknowledged, so that only changes are sent to it. The cache is valid only while no other sender commands the entities. Not thread-safe.
+ * Remembers the desired state that each entity has acknowledged, so that only changes are sent to
+ * it. The cache is valid only while no other sender commands the entities. Not thread-safe.
  */
 public final class AckedCommands {
-    private final Map<EntityId, Object> wanted = new HashMap<>();
-    private IntentVersion mandate = IntentVersion.NONE;
+    private final Map<EntityId, Object> desired = new HashMap<>();
+    private IntentVersion version = IntentVersion.NONE;
 
     /**
      * Clears the cache unless the current intent version is the version that this sender last saw.
      */
     public void resume(IntentVersion current) {
-        if (!current.equals(mandate)) {
-            forget();
-            mandate = current;
+        if (!current.equals(version)) {
+            clear();
+            version = current;
         }
     }
 
-    public void forget() {
-        wanted.clear();
+    public void clear() {
+        desired.clear();
     }
 
-    /**
-     * Advances the expected intent revision by the number of changes that this sender has made.
-     */
+    /** Advances the expected intent revision by the number of changes that this sender has made. */
     public void advance(int changes) {
-        mandate = new IntentVersion(mandate.epoch(), mandate.revision() + changes);
+        version = new IntentVersion(version.epoch(), version.revision() + changes);
     }
 
     /**
-     * Returns whether a command differs from the entity's last acknowledged command. If so, the old acknowledgement is discarded until the entity replies.
+     * Returns whether a command differs from the entity's last acknowledged command. If so, the old
+     * acknowledgement is discarded until the entity replies.
      */
-    boolean isNews(EntityId to, EntityCommand command) {
-        boolean news = !wanted(command).equals(wanted.get(to));
-        if (news) {
-            wanted.remove(to);
+    boolean needsSending(EntityId to, EntityCommand command) {
+        boolean changed = !desired(command).equals(desired.get(to));
+        if (changed) {
+            desired.remove(to);
         }
-        return news;
+        return changed;
     }
 
-    public void confirm(CommandEnvelope envelope) {
-        wanted.put(envelope.to(), wanted(envelope.command()));
+    public void acknowledge(CommandEnvelope envelope) {
+        desired.put(envelope.to(), desired(envelope.command()));
     }
 
-    /**
-     * Returns the desired state that a command contains, without its intent version.
-     */
-    private static Object wanted(EntityCommand command) {
+    /** Returns the desired state that a command contains, without its intent version. */
+    private static Object desired(EntityCommand command) {
         return switch (command) {
             case NodeCommand.Declare(_, var spec) -> spec;
             case ResourceCommand.Declare(_, var record) -> record;

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes Java records as canonical text, for digests that must remain stable across releases.
  *
- * <p>Empty, zero and false values are omitted, so a new field changes only the digests of values that use it. The order and types of fields do not affect the result, but their names do. Every part is prefixed with its length, which makes the encoding unambiguous.
+ * <p>Empty, zero and false values are omitted, so a new field changes only the digests of values
+ * that use it. The order and types of fields do not affect the result, but their names do. Every
+ * part is prefixed with its length, which makes the encoding unambiguous.
  */
 final class CanonicalForm {
     private static final ClassValue<List<RecordComponent>> FIELDS =

@@ -41,17 +41,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Translates an intent (the desired state of the fabric) into commands for the authority's entities.
+ * Translates an intent (the desired state of the fabric) into commands for the authority's
+ * entities.
  *
- * <p>{@link #intend} creates the commands for the Fabric entity, which must be sent first. After the Fabric entity has accepted the intent, its directory provides the uid of each node, and {@link #route} creates the commands for all other entities. Commands may be repeated in any order. The caller repeats them until no entity persists a new event.
+ * <p>{@link #fabricCommands} creates the commands for the Fabric entity, which must be sent first.
+ * After the Fabric entity has accepted the intent, its directory provides the uid of each node, and
+ * {@link #route} creates the commands for all other entities. Commands may be repeated in any
+ * order. The caller repeats them until no entity persists a new event.
  */
 public final class IntentRouter {
     private final Intent intent;
     private final SortedMap<String, NodeKeys> keys;
     private final SortedSet<String> revoked;
     private final String digest;
-    private final int portion;
-    private final IntentRouterCache memory;
+    private final int chunkSize;
+    private final IntentRouterCache cache;
 
     /**
      * Creates a router for an intent in which no node's keys are revoked.
@@ -59,48 +63,49 @@ public final class IntentRouter {
      * @param keys the registered keys of each node, by node name
      */
     public IntentRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
-        this(intent, keys, new TreeSet<>(), MessageChunks.SIZE);
+        this(intent, keys, new TreeSet<>(), MessageChunks.MAX_BYTES);
     }
 
     /**
      * Creates a router that reuses cached results from earlier intents.
      *
      * @param revoked the names of the nodes that are removed because their keys were revoked
-     * @param memory the cache that the caller reuses for successive intents
+     * @param cache the cache that the caller reuses for successive intents
      */
     public IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            IntentRouterCache memory) {
-        this(intent, keys, revoked, memory, MessageChunks.SIZE);
+            IntentRouterCache cache) {
+        this(intent, keys, revoked, cache, MessageChunks.MAX_BYTES);
     }
 
     /**
      * Creates a router with a custom chunk size.
      *
-     * @param portion the approximate maximum size of the changes in one command to the Fabric entity, in bytes
+     * @param chunkSize the approximate maximum size of the changes in one command to the Fabric
+     *     entity, in bytes
      */
     IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            int portion) {
-        this(intent, keys, revoked, new IntentRouterCache(), portion);
+            int chunkSize) {
+        this(intent, keys, revoked, new IntentRouterCache(), chunkSize);
     }
 
     private IntentRouter(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
-            IntentRouterCache memory,
-            int portion) {
-        this.intent = intent.inParts();
+            IntentRouterCache cache,
+            int chunkSize) {
+        this.intent = intent.withSplitServices();
         this.revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
         this.keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-        this.digest = memory.digest(this.intent, this.keys);
-        this.portion = portion;
-        this.memory = memory;
+        this.digest = cache.digest(this.intent, this.keys);
+        this.chunkSize = chunkSize;
+        this.cache = cache;
     }
 
     /**
@@ -116,64 +121,77 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands for the Fabric entity, which must be sent in order. The intent takes effect only when the remaining changes fit in one command. If this method returns several commands, send them, read the directory again and call this method again.
+     * Returns the commands for the Fabric entity, which must be sent in order. The intent takes
+     * effect only when the remaining changes fit in one command. If this method returns several
+     * commands, send them, read the directory again and call this method again.
      *
      * @param known the current directory of the fabric's nodes
      * @param localRoutes the prefixes that the authority's host already has routes to
-     * @param chance 32 random bytes
+     * @param randomBytes 32 random bytes
      */
-    public Routes intend(NodeDirectory known, SortedSet<Cidr> localRoutes, Bytes chance) {
+    public Routes fabricCommands(
+            NodeDirectory known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
         var fabric = intent.fabric();
-        if (MessageChunks.size(fabric.toString()) > MessageChunks.SIZE) {
-            return new Routes(List.of(), List.of(tooLarge("Fabric", fabric.cluster())));
+        if (MessageChunks.size(fabric.toString()) > MessageChunks.MAX_BYTES) {
+            return new Routes(List.of(), List.of(tooLargeMessage("Fabric", fabric.cluster())));
         }
         boolean isNew = known.mandate().equals(IntentVersion.NONE);
         var taken = isNew ? FabricPrefixes.taken(localRoutes) : new TreeSet<Cidr>();
-        var portions =
+        var chunks =
                 MessageChunks.of(
-                        NodeSetChange.between(known, intent), NodeSetChange::size, portion);
-        boolean whole = portions.size() <= 1;
-        long basis = known.mandate().revision();
+                        NodeSetChange.between(known, intent), NodeSetChange::size, chunkSize);
+        boolean complete = chunks.size() <= 1;
+        long baseRevision = known.mandate().revision();
         var outgoing = new ArrayList<CommandEnvelope>();
-        for (var changes : portions.isEmpty() ? List.of(List.<NodeSetChange>of()) : portions) {
+        for (var changes : chunks.isEmpty() ? List.of(List.<NodeSetChange>of()) : chunks) {
             var admitted = new TreeMap<String, String>();
             var dismissed = new TreeSet<String>();
             var named = new TreeSet<EntityId>();
             for (var change : changes) {
                 switch (change) {
-                    case NodeSetChange.Admission(var node, var uid) -> admitted.put(node, uid);
-                    case NodeSetChange.Dismissal(var node) -> dismissed.add(node);
-                    case NodeSetChange.Naming(var entity) -> named.add(entity);
+                    case NodeSetChange.NodeAdded(var node, var uid) -> admitted.put(node, uid);
+                    case NodeSetChange.NodeRemoved(var node) -> dismissed.add(node);
+                    case NodeSetChange.ResourceAdded(var entity) -> named.add(entity);
                 }
             }
             outgoing.add(
                     new CommandEnvelope(
                             fabric.cluster(),
                             new FabricCommand.Intend(
-                                    digest, basis++, whole, fabric, admitted, dismissed, named,
-                                    taken, chance)));
+                                    digest,
+                                    baseRevision++,
+                                    complete,
+                                    fabric,
+                                    admitted,
+                                    dismissed,
+                                    named,
+                                    taken,
+                                    randomBytes)));
         }
         return new Routes(outgoing, List.of());
     }
 
     /**
-     * Returns the commands for the node, Community and service entities. The result is empty if the directory belongs to a different intent.
+     * Returns the commands for the node, Community and service entities. The result is empty if the
+     * directory belongs to a different intent.
      */
     public Routes route(NodeDirectory directory) {
         return route(directory, new AckedCommands());
     }
 
     /**
-     * Returns the commands for the node, Community and service entities, except for commands that they have already acknowledged.
+     * Returns the commands for the node, Community and service entities, except for commands that
+     * they have already acknowledged.
      */
-    public Routes route(NodeDirectory directory, AckedCommands confirmed) {
+    public Routes route(NodeDirectory directory, AckedCommands acked) {
         return digest.equals(directory.digest())
-                ? new Routing(directory, confirmed).routes()
+                ? new RoutingPass(directory, acked).routes()
                 : new Routes(List.of(), List.of());
     }
 
     /**
-     * Estimates the size of a command in bytes. A service is measured by its binary encoding, because its text form is long and there may be thousands of services.
+     * Estimates the size of a command in bytes. A service is measured by its binary encoding,
+     * because its text form is long and there may be thousands of services.
      */
     private static int size(EntityCommand command) {
         return command instanceof ResourceCommand.Declare(_, ServiceSpec spec)
@@ -181,52 +199,55 @@ public final class IntentRouter {
                 : MessageChunks.size(command.toString());
     }
 
-    private static String tooLarge(String kind, String name) {
-        return ("%s %s exceeds the maximum size of a message between cloud nodes (%d" + " bytes): split it into several smaller objects")
-                .formatted(kind, name, MessageChunks.SIZE);
+    private static String tooLargeMessage(String kind, String name) {
+        return ("%s %s exceeds the maximum size of a message between cloud nodes (%d"
+                        + " bytes): split it into several smaller objects")
+                .formatted(kind, name, MessageChunks.MAX_BYTES);
     }
 
     /**
-     * Returns the commands that deliver the authority's records found in the fabric to the entities that own them, so that an entity can recover records that its journal lost. Send these commands at startup, before any intent, and repeat them until no entity persists a new event.
+     * Returns the commands that deliver the authority's records found in the fabric to the entities
+     * that own them, so that an entity can recover records that its journal lost. Send these
+     * commands at startup, before any intent, and repeat them until no entity persists a new event.
      *
-     * @param writers maps each record to its entity, based on the directory or, if the journal was lost, on the record alone
+     * @param owners maps each record to its entity, based on the directory or, if the journal was
+     *     lost, on the record alone
      */
-    public static List<CommandEnvelope> found(
-            SlotOwners writers, Collection<SignedRecord> records) {
+    public static List<CommandEnvelope> recoveryCommands(
+            SlotOwners owners, Collection<SignedRecord> records) {
         var byEntity = new TreeMap<EntityId, List<SignedRecord>>();
         for (var record : records) {
-            byEntity.computeIfAbsent(writers.of(record.slot()), _ -> new ArrayList<>()).add(record);
+            byEntity.computeIfAbsent(owners.of(record.slot()), _ -> new ArrayList<>()).add(record);
         }
         var outgoing = new ArrayList<CommandEnvelope>();
         byEntity.forEach((entity, all) -> {
-            for (var own : MessageChunks.of(all, SignedRecord::size, MessageChunks.SIZE)) {
-                outgoing.add(new CommandEnvelope(entity, found(entity.kind(), own)));
+            for (var own : MessageChunks.of(all, SignedRecord::size, MessageChunks.MAX_BYTES)) {
+                outgoing.add(new CommandEnvelope(entity, recoveryCommands(entity.kind(), own)));
             }
         });
         return outgoing;
     }
 
-    private static EntityCommand found(EntityKind kind, List<SignedRecord> records) {
+    private static EntityCommand recoveryCommands(EntityKind kind, List<SignedRecord> records) {
         return switch (kind) {
             case CLUSTER -> new FabricCommand.Found(records);
             case NODE -> new NodeCommand.Found(records);
             case COMMUNITY, SERVICE -> new ResourceCommand.Found(kind, records);
-            case TUNNEL -> throw new IllegalArgumentException("a Tunnel entity does not publish records");
+            case TUNNEL ->
+                    throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };
     }
 
-    /**
-     * The state of one routing pass over an intent.
-     */
-    private final class Routing {
+    /** The state of one routing pass over an intent. */
+    private final class RoutingPass {
         private final NodeDirectory directory;
-        private final AckedCommands confirmed;
+        private final AckedCommands acked;
         private final Map<String, Subject> present = new TreeMap<>();
         private final List<CommandEnvelope> outgoing = new ArrayList<>();
         private final List<String> problems = new ArrayList<>();
 
-        Routing(NodeDirectory directory, AckedCommands confirmed) {
-            this.confirmed = confirmed;
+        RoutingPass(NodeDirectory directory, AckedCommands acked) {
+            this.acked = acked;
             this.directory = directory;
             directory
                     .members()
@@ -242,11 +263,11 @@ public final class IntentRouter {
             intent.communities().values().forEach(this::route);
             intent.services().forEach(this::route);
             for (var entity : directory.named().values()) {
-                var wanted =
+                var declared =
                         entity.kind() == EntityKind.COMMUNITY
                                 ? intent.communities()
                                 : intent.services();
-                if (!wanted.containsKey(entity.id())) {
+                if (!declared.containsKey(entity.id())) {
                     send(entity, new ResourceCommand.Remove(entity.kind(), directory.mandate()));
                 }
             }
@@ -256,24 +277,24 @@ public final class IntentRouter {
         private void routeNodes() {
             intent.nodes().forEach(this::checkUid);
             var communities = communitiesByNode();
-            var backbone = Backbone.of(intent.nodes().values());
+            var backbone = BackboneSelector.of(intent.nodes().values());
             directory
                     .members()
                     .forEach((name, member) -> {
                         var subject = new Subject(directory.cluster(), member.uid());
                         var node = member.wanted() ? intent.nodes().get(name) : null;
-                        var mandate = directory.mandate();
+                        var version = directory.mandate();
                         var none = new TreeSet<String>();
                         send(
                                 new EntityId(EntityKind.NODE, subject.toString()),
                                 node == null
                                         ? new NodeCommand.Remove(
-                                                mandate,
+                                                version,
                                                 revoked.contains(name)
                                                         ? RemovalReason.REVOKED
                                                         : RemovalReason.UNDECLARED)
                                         : new NodeCommand.Declare(
-                                                mandate,
+                                                version,
                                                 new NodeSpec(
                                                         node,
                                                         member.revision(),
@@ -289,11 +310,14 @@ public final class IntentRouter {
             var member = directory.members().get(name);
             if (member == null) {
                 problems.add(
-                        ("node %s has uid %s, which was already used under a" + " different name; assign a unique uid")
+                        ("node %s has uid %s, which was already used under a"
+                                        + " different name; assign a unique uid")
                                 .formatted(name, node.uid()));
             } else if (!node.uid().isEmpty() && !node.uid().equals(member.uid())) {
                 problems.add(
-                        ("node %s has uid %s in its manifest, but the fabric" + " continues to use the existing uid %s for it; remove" + " metadata.uid")
+                        ("node %s has uid %s in its manifest, but the fabric"
+                                        + " continues to use the existing uid %s for it; remove"
+                                        + " metadata.uid")
                                 .formatted(name, node.uid(), member.uid()));
             }
         }
@@ -305,7 +329,9 @@ public final class IntentRouter {
                 var subject = present.get(member.substring(member.indexOf('.') + 1));
                 if (subject == null || !member.startsWith(own)) {
                     problems.add(
-                            ("Community %s lists member %s, which is not in the" + " fabric; add a Node with that name or remove the" + " member")
+                            ("Community %s lists member %s, which is not in the"
+                                            + " fabric; add a Node with that name or remove the"
+                                            + " member")
                                     .formatted(community.name(), member));
                 } else {
                     members.add(subject);
@@ -321,22 +347,23 @@ public final class IntentRouter {
             send(
                     new EntityId(EntityKind.SERVICE, name),
                     new ResourceCommand.Declare(
-                            directory.mandate(), memory.spec(name, service, present)));
+                            directory.mandate(), cache.spec(name, service, present)));
         }
 
         private void send(EntityId entity, EntityCommand command) {
-            if (!confirmed.isNews(entity, command)) {
+            if (!acked.needsSending(entity, command)) {
                 return;
             }
-            if (size(command) <= MessageChunks.SIZE) {
+            if (size(command) <= MessageChunks.MAX_BYTES) {
                 outgoing.add(new CommandEnvelope(entity, command));
             } else {
                 var kind = entity.kind().name();
                 problems.add(
                         entity.kind() == EntityKind.SERVICE
-                                ? ("Service %s was not updated because it has more" + " pods than fit in one record")
+                                ? ("Service %s was not updated because it has more"
+                                                + " pods than fit in one record")
                                         .formatted(entity.id())
-                                : tooLarge(
+                                : tooLargeMessage(
                                         kind.charAt(0) + kind.substring(1).toLowerCase(Locale.ROOT),
                                         entity.id()));
             }

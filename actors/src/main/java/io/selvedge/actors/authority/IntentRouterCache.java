@@ -17,50 +17,53 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the digest and the service specs of the last intent. Comparing a large intent is cheap, but hashing and routing it is expensive. Not thread-safe.
+ * Caches the digest and the service specs of the last intent. Comparing a large intent is cheap,
+ * but hashing and routing it is expensive. Not thread-safe.
  */
 public final class IntentRouterCache {
-    private final Memo<Placed, ServiceSpec> specs = new Memo<>();
-    private @Nullable Digested last;
+    private final Memo<PlacedService, ServiceSpec> specs = new Memo<>();
+    private @Nullable DigestInput last;
     private String digest = "";
 
     /**
-     * The parts of an intent that its digest covers. Only the names of services are included, because pods change constantly and the Fabric entity does not need a new revision for each change. The component names are part of the digest and must not change.
+     * The parts of an intent that its digest covers. Only the names of services are included,
+     * because pods change constantly and the Fabric entity does not need a new revision for each
+     * change. The component names are part of the digest and must not change.
      */
-    private record Digested(
+    private record DigestInput(
             Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<String> services) {}
 
     /**
      * The cache key of a service spec: the service and the nodes that run its pods.
      *
-     * @param nodes the subjects of the nodes that run the pods, in order; null for a node that is not in the fabric
+     * @param nodes the subjects of the nodes that run the pods, in order; null for a node that is
+     *     not in the fabric
      */
-    private record Placed(ServiceIntent service, List<@Nullable Subject> nodes) {}
+    private record PlacedService(ServiceIntent service, List<@Nullable Subject> nodes) {}
 
     /**
-     * Returns the service spec to publish, with each pod's node name resolved to a subject through the given map.
+     * Returns the service spec to publish, with each pod's node name resolved to a subject through
+     * the given map.
      */
     ServiceSpec spec(String name, ServiceIntent service, Map<String, Subject> present) {
         var nodes = new ArrayList<@Nullable Subject>();
         service.podsByNode().keySet().forEach(node -> nodes.add(present.get(node)));
         return specs.get(
                 name,
-                new Placed(service, nodes),
+                new PlacedService(service, nodes),
                 () -> {
                     var pods = new ArrayList<ServiceSpec.Pod>();
                     service.podsByNode()
                             .forEach((node, own) ->
-                                    own.forEach(pod -> pods.add(pod.on(present.get(node)))));
+                                    own.forEach(pod -> pods.add(pod.withNode(present.get(node)))));
                     return service.spec().withPods(pods);
                 });
     }
 
-    /**
-     * Returns the digest that identifies an intent and its node keys.
-     */
+    /** Returns the digest that identifies an intent and its node keys. */
     String digest(Intent intent, SortedMap<String, NodeKeys> keys) {
         var now =
-                new Digested(
+                new DigestInput(
                         new Intent(intent.fabric(), intent.nodes(), intent.communities()),
                         keys,
                         new TreeSet<>(intent.services().keySet()));

@@ -3,14 +3,14 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.fabric.NodeDirectory;
@@ -32,72 +32,72 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs all entities of the authority in one thread, with in-memory journals. Messages are delivered in random order. With fault injection, messages may be duplicated or lost, and an entity may crash after any event. Not thread-safe.
+ * Runs all entities of the authority in one thread, with in-memory journals. Messages are delivered
+ * in random order. With fault injection, messages may be duplicated or lost, and an entity may
+ * crash after any event. Not thread-safe.
  */
 public final class MemoryAuthority {
     /**
      * The probabilities of injected faults, each from 0 to 1.
      *
-     * @param crash the probability that an entity crashes after persisting only some events of a command
-     * @param twice the probability that a message is delivered again later
+     * @param crash the probability that an entity crashes after persisting only some events of a
+     *     command
+     * @param duplicate the probability that a message is delivered again later
      * @param lost the probability that a message is lost
      */
-    public record Faults(double crash, double twice, double lost) {
+    public record Faults(double crash, double duplicate, double lost) {
         public static final Faults NONE = new Faults(0, 0, 0);
     }
 
-    /**
-     * A journaled event and the entity that it belongs to.
-     */
-    public record Journaled(EntityId entity, Object event) {}
+    /** A journaled event and the entity that it belongs to. */
+    public record JournaledEvent(EntityId entity, Object event) {}
 
     private final String cluster;
-    private final EntityCores cores;
+    private final EntityFactory factory;
     private final RandomGenerator random;
-    private final SortedMap<EntityId, Hosted<?, ?, ?>> hosted = new TreeMap<>();
-    private final List<Journaled> history = new ArrayList<>();
-    private final List<CommandEnvelope> underWay = new ArrayList<>();
+    private final SortedMap<EntityId, HostedEntity<?, ?, ?>> hosted = new TreeMap<>();
+    private final List<JournaledEvent> history = new ArrayList<>();
+    private final List<CommandEnvelope> pending = new ArrayList<>();
     private final SortedSet<String> problems = new TreeSet<>();
     private Faults faults = Faults.NONE;
 
     public MemoryAuthority(String cluster, Signer signer, RandomGenerator random) {
         this.cluster = cluster;
-        this.cores = new EntityCores(cluster, signer);
+        this.factory = new EntityFactory(cluster, signer);
         this.random = random;
     }
 
-    public void suffer(Faults from) {
-        faults = from;
+    public void injectFaults(Faults injected) {
+        faults = injected;
     }
 
     public void send(CommandEnvelope envelope) {
-        underWay.add(envelope);
+        pending.add(envelope);
     }
 
-    /**
-     * Returns the complete node directory, or empty if the fabric has not been created.
-     */
+    /** Returns the complete node directory, or empty if the fabric has not been created. */
     public Optional<NodeDirectory> directory() {
-        if (!hosted.containsKey(self())) {
+        if (!hosted.containsKey(fabricEntityId())) {
             return Optional.empty();
         }
-        var directory = query(self(), NodeDirectory.Behind.NOBODY);
-        while (!directory.isWhole()) {
-            directory = directory.with(query(self(), directory.next()));
+        var directory = query(fabricEntityId(), NodeDirectory.PageQuery.FIRST);
+        while (!directory.isComplete()) {
+            directory = directory.with(query(fabricEntityId(), directory.next()));
         }
         return Optional.of(directory).filter(read -> !read.mandate().equals(IntentVersion.NONE));
     }
 
     /**
-     * Returns the mapping from record slots to the entities that write them, based on the Fabric entity's current state.
+     * Returns the mapping from record slots to the entities that write them, based on the Fabric
+     * entity's current state.
      */
-    public SlotOwners writers() {
+    public SlotOwners slotOwners() {
         return new SlotOwners(
                 cluster,
                 key ->
                         Optional.ofNullable(
                                         query(
-                                                        self(),
+                                                        fabricEntityId(),
                                                         new KeyHolders.Of(
                                                                 new TreeSet<>(List.of(key))))
                                                 .uids()
@@ -105,17 +105,15 @@ public final class MemoryAuthority {
                                 .map(uid -> new Subject(cluster, uid)));
     }
 
-    private EntityId self() {
+    private EntityId fabricEntityId() {
         return new EntityId(EntityKind.CLUSTER, cluster);
     }
 
-    public <R extends QueryResult> R query(EntityId id, Query<R> query) {
+    public <R extends QueryResult> R query(EntityId id, EntityQuery<R> query) {
         return query.result().cast(host(id).query(query));
     }
 
-    /**
-     * Returns the journaled events, in order, of every entity that has been started.
-     */
+    /** Returns the journaled events, in order, of every entity that has been started. */
     public SortedMap<EntityId, List<Object>> journals() {
         var journals = new TreeMap<EntityId, List<Object>>();
         hosted.forEach((id, host) -> journals.put(id, List.copyOf(host.journal())));
@@ -123,23 +121,22 @@ public final class MemoryAuthority {
     }
 
     /**
-     * Returns the events of all entities in the order in which they were journaled. Any prefix of this list is a valid backup.
+     * Returns the events of all entities in the order in which they were journaled. Any prefix of
+     * this list is a valid backup.
      */
-    public List<Journaled> history() {
+    public List<JournaledEvent> history() {
         return List.copyOf(history);
     }
 
-    /**
-     * Returns the total number of events that all entities have journaled.
-     */
-    public int decided() {
+    /** Returns the total number of events that all entities have journaled. */
+    public int eventCount() {
         return history.size();
     }
 
     /**
      * Returns the events of all entities, starting at the given zero-based index in the history.
      */
-    public List<Journaled> since(int number) {
+    public List<JournaledEvent> since(int number) {
         return List.copyOf(history.subList(number, history.size()));
     }
 
@@ -148,43 +145,45 @@ public final class MemoryAuthority {
     }
 
     /**
-     * Returns the receipt that the target entity would now send for the given command, or null if the command has no receipt.
+     * Returns the receipt that the target entity would now send for the given command, or null if
+     * the command has no receipt.
      */
     public @Nullable Receipt receipt(CommandEnvelope envelope) {
         return host(envelope.to()).receipt(envelope.command());
     }
 
-    /**
-     * Returns the record that a journaled event published, if any.
-     */
-    public Optional<SignedRecord> published(Journaled journaled) {
+    /** Returns the record that a journaled event published, if any. */
+    public Optional<SignedRecord> published(JournaledEvent journaled) {
         return host(journaled.entity()).published(journaled.event());
     }
 
     /**
-     * Returns and clears the distinct problem messages that entities have reported since the last call.
+     * Returns and clears the distinct problem messages that entities have reported since the last
+     * call.
      */
     public SortedSet<String> problems() {
-        var said = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
+        var drained = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
         problems.clear();
-        return said;
+        return drained;
     }
 
     /**
-     * Resets every entity to the given journals, as when a backup is restored. Undelivered messages are discarded.
+     * Resets every entity to the given journals, as when a backup is restored. Undelivered messages
+     * are discarded.
      */
     public void restore(Map<EntityId, List<Object>> journals) {
-        var backup = new ArrayList<Journaled>();
+        var backup = new ArrayList<JournaledEvent>();
         journals.forEach(
-                (id, events) -> events.forEach(event -> backup.add(new Journaled(id, event))));
+                (id, events) -> events.forEach(event -> backup.add(new JournaledEvent(id, event))));
         restore(backup);
     }
 
     /**
-     * Resets every entity to the given event history, as when a backup is restored. Undelivered messages are discarded.
+     * Resets every entity to the given event history, as when a backup is restored. Undelivered
+     * messages are discarded.
      */
-    public void restore(List<Journaled> backup) {
-        underWay.clear();
+    public void restore(List<JournaledEvent> backup) {
+        pending.clear();
         hosted.clear();
         history.clear();
         backup.forEach(each -> host(each.entity()).replay(each.event()));
@@ -192,30 +191,32 @@ public final class MemoryAuthority {
     }
 
     /**
-     * Delivers all pending messages and the messages that they trigger. Returns whether any entity journaled an event.
+     * Delivers all pending messages and the messages that they trigger. Returns whether any entity
+     * journaled an event.
      */
     public boolean deliver() {
-        int before = decided();
-        while (!underWay.isEmpty()) {
-            var envelope = underWay.remove(random.nextInt(underWay.size()));
-            if (random.nextDouble() < faults.twice()) {
-                underWay.add(envelope);
+        int before = eventCount();
+        while (!pending.isEmpty()) {
+            var envelope = pending.remove(random.nextInt(pending.size()));
+            if (random.nextDouble() < faults.duplicate()) {
+                pending.add(envelope);
             }
             if (random.nextDouble() >= faults.lost()) {
                 deliver(envelope);
             }
         }
-        return decided() > before;
+        return eventCount() > before;
     }
 
     /**
-     * Delivers messages and lets entities resend their unanswered commands until no entity journals a new event.
+     * Delivers messages and lets entities resend their unanswered commands until no entity journals
+     * a new event.
      */
     public void settle() {
         deliver();
         do {
             for (var host : List.copyOf(hosted.values())) {
-                underWay.addAll(host.outstanding());
+                pending.addAll(host.outstanding());
             }
         } while (deliver());
     }
@@ -223,39 +224,37 @@ public final class MemoryAuthority {
     private void deliver(CommandEnvelope envelope) {
         var host = host(envelope.to());
         if (random.nextDouble() < faults.crash()) {
-            note(envelope.to(), host.crash(envelope.command(), random));
+            addToHistory(envelope.to(), host.crash(envelope.command(), random));
         } else {
-            var said = host.take(envelope.command());
-            note(envelope.to(), said.events());
-            underWay.addAll(said.outgoing());
-            problems.addAll(said.problems());
+            var decision = host.handle(envelope.command());
+            addToHistory(envelope.to(), decision.events());
+            pending.addAll(decision.outgoing());
+            problems.addAll(decision.problems());
         }
     }
 
-    private void note(EntityId id, List<?> events) {
-        events.forEach(event -> history.add(new Journaled(id, event)));
+    private void addToHistory(EntityId id, List<?> events) {
+        events.forEach(event -> history.add(new JournaledEvent(id, event)));
     }
 
-    private Hosted<?, ?, ?> host(EntityId id) {
-        return hosted.computeIfAbsent(id, this::begin);
+    private HostedEntity<?, ?, ?> host(EntityId id) {
+        return hosted.computeIfAbsent(id, this::start);
     }
 
-    private Hosted<?, ?, ?> begin(EntityId id) {
-        return new Hosted<>(cores.of(id));
+    private HostedEntity<?, ?, ?> start(EntityId id) {
+        return new HostedEntity<>(factory.of(id));
     }
 
-    /**
-     * One running entity, with its state and its in-memory journal.
-     */
-    private static final class Hosted<C extends EntityCommand, E, S> {
+    /** One running entity, with its state and its in-memory journal. */
+    private static final class HostedEntity<C extends EntityCommand, E, S> {
         private final Entity<C, E, S> entity;
         private final Class<C> commands;
         private final List<E> journal = new ArrayList<>();
         private S state;
 
-        Hosted(EntityDefinition<C, E, S> core) {
-            this.entity = core.entity();
-            this.commands = core.commands();
+        HostedEntity(EntityDefinition<C, E, S> definition) {
+            this.entity = definition.entity();
+            this.commands = definition.commands();
             this.state = entity.empty();
         }
 
@@ -275,7 +274,7 @@ public final class MemoryAuthority {
             return entity.receipt(state, commands.cast(command));
         }
 
-        QueryResult query(Query<?> query) {
+        QueryResult query(EntityQuery<?> query) {
             return entity.query(state, query);
         }
 
@@ -284,14 +283,15 @@ public final class MemoryAuthority {
             return entity.published((E) event);
         }
 
-        Decision<E> take(EntityCommand command) {
+        EntityDecision<E> handle(EntityCommand command) {
             var decision = entity.decide(state, commands.cast(command));
             decision.events().forEach(this::persist);
             return decision;
         }
 
         /**
-         * Simulates a crash during a command: persists a random prefix of its events, recovers the state from the journal, and returns the persisted events.
+         * Simulates a crash during a command: persists a random prefix of its events, recovers the
+         * state from the journal, and returns the persisted events.
          */
         List<E> crash(EntityCommand command, RandomGenerator random) {
             var events = entity.decide(state, commands.cast(command)).events();

@@ -12,32 +12,29 @@ import java.util.HashSet;
 import java.util.List;
 
 /**
- * A change that an intent makes to the Fabric entity's directory: a node is added or removed, or a Community or service is seen for the first time.
+ * A change that an intent makes to the Fabric entity's directory: a node is added or removed, or a
+ * Community or service is seen for the first time.
  */
 sealed interface NodeSetChange {
-    /**
-     * Returns the approximate size of this change in a message, in bytes.
-     */
+    /** Returns the approximate size of this change in a message, in bytes. */
     int size();
 
-    record Admission(String node, String uid) implements NodeSetChange {
+    record NodeAdded(String node, String uid) implements NodeSetChange {
         @Override
         public int size() {
             return MessageChunks.size(node, uid);
         }
     }
 
-    record Dismissal(String node) implements NodeSetChange {
+    record NodeRemoved(String node) implements NodeSetChange {
         @Override
         public int size() {
             return MessageChunks.size(node);
         }
     }
 
-    /**
-     * The first appearance of a Community or service in an intent.
-     */
-    record Naming(EntityId entity) implements NodeSetChange {
+    /** The first appearance of a Community or service in an intent. */
+    record ResourceAdded(EntityId entity) implements NodeSetChange {
         @Override
         public int size() {
             return MessageChunks.size(entity.id());
@@ -45,14 +42,15 @@ sealed interface NodeSetChange {
     }
 
     /**
-     * Returns the changes that the Fabric entity needs to bring its directory in line with the intent.
+     * Returns the changes that the Fabric entity needs to bring its directory in line with the
+     * intent.
      */
     static List<NodeSetChange> between(NodeDirectory known, Intent intent) {
         var changes = new ArrayList<NodeSetChange>();
         known.members()
                 .forEach((name, member) -> {
                     if (member.wanted() && !intent.nodes().containsKey(name)) {
-                        changes.add(new Dismissal(name));
+                        changes.add(new NodeRemoved(name));
                     }
                 });
         var uids = new HashSet<String>();
@@ -63,7 +61,7 @@ sealed interface NodeSetChange {
                     boolean isNew =
                             member == null && (node.uid().isEmpty() || uids.add(node.uid()));
                     if (isNew || (member != null && !member.wanted())) {
-                        changes.add(new Admission(name, node.uid()));
+                        changes.add(new NodeAdded(name, node.uid()));
                     }
                 });
         intent.communities()
@@ -77,7 +75,7 @@ sealed interface NodeSetChange {
             EntityKind kind, String name, NodeDirectory known, List<NodeSetChange> changes) {
         var entity = new EntityId(kind, name);
         if (!known.named().containsKey(entity.toString())) {
-            changes.add(new Naming(entity));
+            changes.add(new ResourceAdded(entity));
         }
     }
 }

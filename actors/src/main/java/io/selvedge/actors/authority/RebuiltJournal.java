@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.authority.MemoryAuthority.Journaled;
+import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.SlotOwners;
 import io.selvedge.model.Bytes;
@@ -22,15 +22,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replacement for a lost authority journal, rebuilt from the signed records that nodes store.
  *
- * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked keys, the published records, and an epoch that is higher than the epoch of any record. Rebuilding signs nothing. Unpublished data cannot be recovered: node reports are lost, and pod pools and other settings must be read from the intent again.
+ * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked
+ * keys, the published records, and an epoch that is higher than the epoch of any record. Rebuilding
+ * signs nothing. Unpublished data cannot be recovered: node reports are lost, and pod pools and
+ * other settings must be read from the intent again.
  *
  * @param history the rebuilt events, in a valid order
  * @param nodes the names of the nodes whose grants were found
  * @param named the Community and service entities
- * @param narrow the name of an edge whose own subscriptions cover all of these records, which means that the records may be incomplete; null if there is no such edge
+ * @param narrow the name of an edge whose own subscriptions cover all of these records, which means
+ *     that the records may be incomplete; null if there is no such edge
  */
 public record RebuiltJournal(
-        List<Journaled> history,
+        List<JournaledEvent> history,
         SortedSet<String> nodes,
         SortedSet<EntityId> named,
         long epoch,
@@ -43,26 +47,34 @@ public record RebuiltJournal(
      * Rebuilds an authority's journal from records that were collected from nodes.
      *
      * @param root the root key under which grants are trusted
-     * @param authority the public key of the authority whose records are recovered; the private key is not needed
-     * @param held verified records from any writers, possibly with several versions of one slot
+     * @param authority the public key of the authority whose records are recovered; the private key
+     *     is not needed
+     * @param signedRecords verified records from any writers, possibly with several versions of one
+     *     slot
      * @throws IllegalArgumentException if the records do not include the fabric settings
      */
     public static RebuiltJournal of(
-            String cluster, RecordKey root, RecordKey authority, Collection<SignedRecord> held) {
-        var newest = SignedRecords.newest(held);
+            String cluster,
+            RecordKey root,
+            RecordKey authority,
+            Collection<SignedRecord> signedRecords) {
+        var newest = SignedRecords.newest(signedRecords);
         var view = View.of(SignedRecords.decoded(newest), root);
-        var host = new MemoryAuthority(cluster, new Mute(authority), new SplittableRandom(0));
+        var host =
+                new MemoryAuthority(cluster, new FailingSigner(authority), new SplittableRandom(0));
         var own =
                 newest.stream()
                         .filter(record -> record.header().writer().equals(authority))
                         .toList();
-        IntentRouter.found(new SlotOwners(cluster), own).forEach(host::send);
+        IntentRouter.recoveryCommands(new SlotOwners(cluster), own).forEach(host::send);
         host.settle();
         var directory =
                 host.directory()
                         .orElseThrow(() ->
                                 new IllegalArgumentException(
-                                        ("cannot rebuild the journal: the records do not" + " include the settings of fabric %s signed by" + " authority %s")
+                                        ("cannot rebuild the journal: the records do not"
+                                                        + " include the settings of fabric %s signed by"
+                                                        + " authority %s")
                                                 .formatted(cluster, authority)));
         return new RebuiltJournal(
                 host.history(),
@@ -75,8 +87,9 @@ public record RebuiltJournal(
     private static @Nullable String narrow(View view, List<SignedRecord> own) {
         var scopes = own.stream().map(SignedRecord::scope).collect(Collectors.toSet());
         for (var grant : view.grants().entrySet()) {
-            var kept = view.subscriptions(grant.getKey());
-            if (grant.getValue().payload().isEdge() && scopes.stream().allMatch(kept::covers)) {
+            var subscriptions = view.subscriptions(grant.getKey());
+            if (grant.getValue().payload().isEdge()
+                    && scopes.stream().allMatch(subscriptions::covers)) {
                 return grant.getValue().payload().name();
             }
         }
@@ -84,12 +97,14 @@ public record RebuiltJournal(
     }
 
     /**
-     * A signer that always fails. Entities do not sign while they recover records, because they have no desired state before the first intent.
+     * A signer that always fails. Entities do not sign while they recover records, because they
+     * have no desired state before the first intent.
      */
-    private record Mute(RecordKey key) implements Signer {
+    private record FailingSigner(RecordKey key) implements Signer {
         @Override
         public Bytes sign(Bytes bytes) {
-            throw new IllegalStateException("unexpected attempt to sign a record while rebuilding the journal");
+            throw new IllegalStateException(
+                    "unexpected attempt to sign a record while rebuilding the journal");
         }
     }
 }

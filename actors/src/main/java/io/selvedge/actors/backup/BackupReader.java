@@ -20,25 +20,23 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a journal backup written by {@link BackupWriter}, one row at a time. Do not commit the rows until {@link #next} has returned null, because the checksum is verified only at the end of the file.
+ * Reads a journal backup written by {@link BackupWriter}, one row at a time. Do not commit the rows
+ * until {@link #next} has returned null, because the checksum is verified only at the end of the
+ * file.
  */
-public final class BackupReader implements Rows {
-    /**
-     * The maximum length of a backup line in bytes, which is larger than any valid row.
-     */
-    private static final int LINE_MAX = 128 << 20;
+public final class BackupReader implements BackupRowSource {
+    /** The maximum length of a backup line in bytes, which is larger than any valid row. */
+    private static final int MAX_LINE_BYTES = 128 << 20;
 
     private final String name;
     private final InputStream in;
     private final MessageDigest digest = Digests.sha256();
-    private final BackupHead head;
+    private final BackupHeader header;
     private long line;
     private long rows;
 
-    /**
-     * One complete line of a backup, as raw bytes and as parsed JSON.
-     */
-    private record Line(Bytes bytes, JsonNode says) {}
+    /** One complete line of a backup, as raw bytes and as parsed JSON. */
+    private record Line(Bytes bytes, JsonNode json) {}
 
     /**
      * Opens a backup and reads its header.
@@ -49,78 +47,84 @@ public final class BackupReader implements Rows {
         this.name = name;
         this.in = new BufferedInputStream(in, 1 << 16);
         var text = line();
-        var first = text == null ? MissingNode.getInstance() : text.says();
+        var first = text == null ? MissingNode.getInstance() : text.json();
         if (text == null || !first.path(BackupWriter.FORMAT).isInt()) {
             throw new BackupException(
-                    name + " is not an authority backup: specify a file that was created" + " by 'selvedge authority export'");
+                    name
+                            + " is not an authority backup: specify a file that was created"
+                            + " by 'selvedge authority export'");
         }
-        count(text);
+        addToChecksum(text);
         int version = first.path(BackupWriter.FORMAT).intValue();
         if (version != BackupWriter.VERSION) {
             throw new BackupException(
-                    ("backup %s has format version %d, but this release reads only" + " version %d: use the release that created the backup")
+                    ("backup %s has format version %d, but this release reads only"
+                                    + " version %d: use the release that created the backup")
                             .formatted(name, version, BackupWriter.VERSION));
         }
-        this.head = understood(first, BackupReader::head);
+        this.header = parse(first, BackupReader::header);
     }
 
-    public BackupHead head() {
-        return head;
+    public BackupHeader header() {
+        return header;
     }
 
     /**
-     * Returns the next row, or null after the end of the backup has been reached and its checksum has been verified.
+     * Returns the next row, or null after the end of the backup has been reached and its checksum
+     * has been verified.
      */
     @Override
-    public @Nullable Row next() throws IOException {
+    public @Nullable BackupRow next() throws IOException {
         var text = line();
         if (text == null) {
-            throw cutOff(null);
+            throw truncated(null);
         }
-        var says = text.says();
-        if (!says.has("sha256")) {
-            count(text);
+        var json = text.json();
+        if (!json.has("sha256")) {
+            addToChecksum(text);
             rows++;
-            return understood(says, RowText::read);
+            return parse(json, BackupRowCodec::read);
         }
-        if (!says.path("sha256").asText().equals(HexFormat.of().formatHex(digest.digest()))
-                || says.path("rows").longValue() != rows) {
+        if (!json.path("sha256").asText().equals(HexFormat.of().formatHex(digest.digest()))
+                || json.path("rows").longValue() != rows) {
             throw new BackupException(
-                    ("backup %s is corrupt: its content does not match the checksum" + " in line %d; use another copy of the backup")
+                    ("backup %s is corrupt: its content does not match the checksum"
+                                    + " in line %d; use another copy of the backup")
                             .formatted(name, line));
         }
         if (in.read() >= 0) {
             throw new BackupException(
-                    ("backup %s has unexpected data after its final line (line %d):" + " use another copy of the backup")
+                    ("backup %s has unexpected data after its final line (line %d):"
+                                    + " use another copy of the backup")
                             .formatted(name, line));
         }
         return null;
     }
 
-    private interface Meaning<T> {
+    private interface LineParser<T> {
         T of(JsonNode line) throws IOException;
     }
 
-    private <T> T understood(JsonNode text, Meaning<T> meaning) throws IOException {
+    private <T> T parse(JsonNode text, LineParser<T> parser) throws IOException {
         try {
-            return meaning.of(text);
+            return parser.of(text);
         } catch (IOException
                 | IllegalArgumentException
                 | DateTimeException
                 | ArithmeticException wrong) {
-            throw damaged(wrong);
+            throw corrupt(wrong);
         }
     }
 
-    private static BackupHead head(JsonNode first) {
+    private static BackupHeader header(JsonNode first) {
         var key = first.path("key");
-        return new BackupHead(
+        return new BackupHeader(
                 first.required("fabric").asText(),
                 RecordKey.ofHex(first.required("root").asText()),
                 RecordKey.ofHex(first.required("authority").asText()),
                 Instant.parse(first.required("takenAt").asText()),
                 key.isObject()
-                        ? new SealedKey(
+                        ? new EncryptedKey(
                                 key.required("cost").intValue(),
                                 Bytes.ofHex(key.required("salt").asText()),
                                 Bytes.ofHex(key.required("nonce").asText()),
@@ -129,7 +133,8 @@ public final class BackupReader implements Rows {
     }
 
     /**
-     * Reads the next line, or returns null at the end of the file. A line without a terminating newline is reported as a truncated backup.
+     * Reads the next line, or returns null at the end of the file. A line without a terminating
+     * newline is reported as a truncated backup.
      */
     private @Nullable Line line() throws IOException {
         var bytes = new ByteArrayOutputStream(512);
@@ -139,35 +144,37 @@ public final class BackupReader implements Rows {
                     return null;
                 }
                 if (next < 0) {
-                    throw cutOff(null);
+                    throw truncated(null);
                 }
-                if (bytes.size() == LINE_MAX) {
-                    throw damaged(new IOException("the line exceeds the maximum length"));
+                if (bytes.size() == MAX_LINE_BYTES) {
+                    throw corrupt(new IOException("the line exceeds the maximum length"));
                 }
                 bytes.write(next);
             }
         } catch (EOFException inGzip) {
-            throw cutOff(inGzip);
+            throw truncated(inGzip);
         } catch (ZipException inGzip) {
-            throw damaged(inGzip);
+            throw corrupt(inGzip);
         }
         line++;
         try {
             return new Line(
-                    Bytes.of(bytes.toByteArray()), RowText.JSON.readTree(bytes.toByteArray()));
+                    Bytes.of(bytes.toByteArray()),
+                    BackupRowCodec.JSON.readTree(bytes.toByteArray()));
         } catch (IOException | NumberFormatException noJson) {
-            throw damaged(noJson);
+            throw corrupt(noJson);
         }
     }
 
-    private BackupException cutOff(@Nullable Exception cause) {
+    private BackupException truncated(@Nullable Exception cause) {
         return new BackupException(
-                ("backup %s is truncated after line %d, and its checksum line is" + " missing; use another copy of the backup")
+                ("backup %s is truncated after line %d, and its checksum line is"
+                                + " missing; use another copy of the backup")
                         .formatted(name, line),
                 cause);
     }
 
-    private BackupException damaged(Exception cause) {
+    private BackupException corrupt(Exception cause) {
         var why = String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
         return new BackupException(
                 "backup %s is corrupt at line %d (%s): use another copy of the backup"
@@ -175,7 +182,7 @@ public final class BackupReader implements Rows {
                 cause);
     }
 
-    private void count(Line text) {
+    private void addToChecksum(Line text) {
         digest.update(text.bytes().toArray());
         digest.update((byte) '\n');
     }

@@ -10,7 +10,9 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * Writes a journal backup as JSON lines: a {@link BackupHead}, one line per row, and a final line with the row count and the SHA-256 checksum of all preceding bytes. The backup is invalid until {@link #finish} has been called.
+ * Writes a journal backup as JSON lines: a {@link BackupHeader}, one line per row, and a final line
+ * with the row count and the SHA-256 checksum of all preceding bytes. The backup is invalid until
+ * {@link #finish} has been called.
  */
 public final class BackupWriter {
     static final String FORMAT = "selvedgeAuthorityBackup";
@@ -20,18 +22,16 @@ public final class BackupWriter {
     private final MessageDigest digest = Digests.sha256();
     private long rows;
 
-    /**
-     * Starts a backup by writing its header. This writer never closes the stream.
-     */
-    public BackupWriter(OutputStream out, BackupHead head) throws IOException {
+    /** Starts a backup by writing its header. This writer never closes the stream. */
+    public BackupWriter(OutputStream out, BackupHeader header) throws IOException {
         this.out = out;
-        var line = RowText.JSON.createObjectNode();
+        var line = BackupRowCodec.JSON.createObjectNode();
         line.put(FORMAT, VERSION);
-        line.put("fabric", head.fabric());
-        line.put("root", head.root().hex());
-        line.put("authority", head.authority().hex());
-        line.put("takenAt", head.takenAt().toString());
-        var key = head.key();
+        line.put("fabric", header.fabric());
+        line.put("root", header.root().hex());
+        line.put("authority", header.authority().hex());
+        line.put("takenAt", header.takenAt().toString());
+        var key = header.key();
         if (key != null) {
             line.putObject("key")
                     .put("kdf", "scrypt")
@@ -44,16 +44,14 @@ public final class BackupWriter {
         write(line);
     }
 
-    public void write(Row row) throws IOException {
-        write(RowText.write(row));
+    public void write(BackupRow row) throws IOException {
+        write(BackupRowCodec.write(row));
         rows++;
     }
 
-    /**
-     * Completes the backup by writing the row count and the checksum, and flushes the stream.
-     */
+    /** Completes the backup by writing the row count and the checksum, and flushes the stream. */
     public void finish() throws IOException {
-        var last = RowText.JSON.createObjectNode();
+        var last = BackupRowCodec.JSON.createObjectNode();
         last.put("rows", rows);
         last.put("sha256", HexFormat.of().formatHex(digest.digest()));
         write(last);
@@ -61,7 +59,7 @@ public final class BackupWriter {
     }
 
     private void write(JsonNode line) throws IOException {
-        byte[] bytes = RowText.JSON.writeValueAsBytes(line);
+        byte[] bytes = BackupRowCodec.JSON.writeValueAsBytes(line);
         out.write(bytes);
         out.write('\n');
         digest.update(bytes);

@@ -14,7 +14,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the messages of an event-sourced actor and delivers them one at a time. This avoids the actor's internal stash, which was observed to terminate the whole actor system in Akka 2.8.5.
+ * Queues the messages of an event-sourced actor and delivers them one at a time. This avoids the
+ * actor's internal stash, which was observed to terminate the whole actor system in Akka 2.8.5.
  */
 final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessage> {
     private final Queue<EntityMessage> waiting = new ArrayDeque<>();
@@ -27,9 +28,10 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
     }
 
     /**
-     * Removes and returns the next queued message if it is a command, so that it can be batched with the current command. Otherwise returns null.
+     * Removes and returns the next queued message if it is a command, so that it can be batched
+     * with the current command. Otherwise returns null.
      */
-    @Nullable Order nextOrder() {
+    @Nullable Order pollCommand() {
         if (waiting.peek() instanceof Order next) {
             waiting.remove();
             return next;
@@ -38,7 +40,8 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
     }
 
     /**
-     * Releases the next queued message. Call this method after all events of the current message are persisted.
+     * Releases the next queued message. Call this method after all events of the current message
+     * are persisted.
      */
     void done() {
         isBusy = false;

@@ -23,14 +23,14 @@ import io.selvedge.actors.behavior.EntityMessage.Sight;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.persistence.EntityNames;
+import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,70 +40,77 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event-sourced Akka actor that runs one entity. For each command, the actor persists the resulting events, and then publishes records, sends commands to other entities and replies.
+ * The event-sourced Akka actor that runs one entity. For each command, the actor persists the
+ * resulting events, and then publishes records, sends commands to other entities and replies.
  *
- * <p>Unanswered commands are resent after recovery and every 10 seconds. The actor stops if the journal fails, and its parent starts it again.
+ * <p>Unanswered commands are resent after recovery and every 10 seconds. The actor stops if the
+ * journal fails, and its parent starts it again.
  */
 public final class EntityBehavior<C extends EntityCommand, E, S>
         extends EventSourcedBehavior<EntityMessage, E, S> {
-    private static final Duration REPEAT = Duration.ofSeconds(10);
+    private static final Duration RESEND_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * The number of events between snapshots of the Fabric entity. Its state grows with the fabric, so it is snapshotted less often than other entities.
+     * The number of events between snapshots of the Fabric entity. Its state grows with the fabric,
+     * so it is snapshotted less often than other entities.
      */
-    private static final int CLUSTER_SNAPSHOT_EVERY = 1_000;
+    private static final int FABRIC_SNAPSHOT_EVERY = 1_000;
 
     private static final int SNAPSHOT_EVERY = 100;
-    private static final int SNAPSHOTS = 2;
+    private static final int RETAINED_SNAPSHOTS = 2;
 
     /**
-     * The number of commands or events at which a batch stops accepting further commands. It is lower than the number of events between two snapshots.
+     * The number of commands or events at which a batch stops accepting further commands. It is
+     * lower than the number of events between two snapshots.
      */
-    private static final int TOGETHER = 64;
+    private static final int MAX_BATCH_SIZE = 64;
 
     /**
      * The callbacks through which an entity's actor publishes records and sends commands.
      *
-     * @param audience receives all current records after recovery, and then each new record; called on the actor's thread and must not block
-     * @param post sends commands to other entities; if null, the commands are returned in the reply for the caller to forward
+     * @param recordSink receives all current records after recovery, and then each new record;
+     *     called on the actor's thread and must not block
+     * @param commandSink sends commands to other entities; if null, the commands are returned in
+     *     the reply for the caller to forward
      */
-    public record Surroundings(
-            Consumer<List<SignedRecord>> audience, @Nullable Consumer<CommandEnvelope> post) {}
+    public record Callbacks(
+            Consumer<List<SignedRecord>> recordSink,
+            @Nullable Consumer<CommandEnvelope> commandSink) {}
 
     private final EntityId id;
     private final Class<C> commands;
     private final Entity<C, E, S> entity;
-    private final Surroundings surroundings;
+    private final Callbacks callbacks;
     private final ActorContext<EntityMessage> context;
     private final TimerScheduler<EntityMessage> timers;
     private final CommandQueue messages;
 
     private EntityBehavior(
             EntityId id,
-            EntityDefinition<C, E, S> core,
-            Surroundings surroundings,
+            EntityDefinition<C, E, S> definition,
+            Callbacks callbacks,
             ActorContext<EntityMessage> context,
             TimerScheduler<EntityMessage> timers,
             CommandQueue messages) {
-        super(EntityNames.of(id));
+        super(PersistenceIds.of(id));
         this.id = id;
-        this.commands = core.commands();
-        this.entity = core.entity();
-        this.surroundings = surroundings;
+        this.commands = definition.commands();
+        this.entity = definition.entity();
+        this.callbacks = callbacks;
         this.context = context;
         this.timers = timers;
         this.messages = messages;
     }
 
     public static <C extends EntityCommand, E, S> Behavior<EntityMessage> create(
-            EntityId id, EntityDefinition<C, E, S> core, Surroundings surroundings) {
+            EntityId id, EntityDefinition<C, E, S> definition, Callbacks callbacks) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> {
                     var messages = new CommandQueue(context.getSelf());
                     return Behaviors.intercept(
                             () -> messages,
                             new EntityBehavior<>(
-                                    id, core, surroundings, context, timers, messages));
+                                    id, definition, callbacks, context, timers, messages));
                 }));
     }
 
@@ -117,7 +124,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
         return newCommandHandlerBuilder()
                 .forAnyState()
                 .onCommand(Order.class, this::order)
-                .onCommand(Look.class, this::look)
+                .onCommand(Look.class, this::onQuery)
                 .onCommand(Repeat.class, (_, _) -> then(Effect().none(), this::resend))
                 .build();
     }
@@ -133,7 +140,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                 .onSignal(
                         RecoveryCompleted.class,
                         (state, _) -> {
-                            publish(entity.standing(state));
+                            publish(entity.currentRecords(state));
                             resend(state);
                         })
                 .build();
@@ -141,30 +148,32 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
 
     @Override
     public Set<String> tagsFor(E event) {
-        return Set.of(EntityNames.tag(id));
+        return Set.of(PersistenceIds.tag(id));
     }
 
     @Override
     public RetentionCriteria retentionCriteria() {
-        int every = id.kind() == EntityKind.CLUSTER ? CLUSTER_SNAPSHOT_EVERY : SNAPSHOT_EVERY;
-        return RetentionCriteria.snapshotEvery(every, SNAPSHOTS);
+        int every = id.kind() == EntityKind.CLUSTER ? FABRIC_SNAPSHOT_EVERY : SNAPSHOT_EVERY;
+        return RetentionCriteria.snapshotEvery(every, RETAINED_SNAPSHOTS);
     }
 
     /**
-     * Handles a command in one batch with the commands queued after it. Each command sees the state that the previous commands produce. All events are persisted in one write, and no reply is sent before that write completes.
+     * Handles a command in one batch with the commands queued after it. Each command sees the state
+     * that the previous commands produce. All events are persisted in one write, and no reply is
+     * sent before that write completes.
      */
     private Effect<E, S> order(S state, Order first) {
         var events = new ArrayList<E>();
         var answers = new ArrayList<Runnable>();
-        var reached = state;
-        for (var order = first; order != null; order = following(events, answers)) {
+        var current = state;
+        for (var order = first; order != null; order = nextInBatch(events, answers)) {
             var command = commands.cast(order.command());
-            var decision = entity.decide(reached, command);
+            var decision = entity.decide(current, command);
             for (var event : decision.events()) {
-                reached = entity.evolve(reached, event);
+                current = entity.evolve(current, event);
             }
             events.addAll(decision.events());
-            var after = reached;
+            var after = current;
             var replyTo = order.replyTo();
             answers.add(() -> answer(after, command, decision, replyTo));
         }
@@ -173,17 +182,20 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                 _ -> answers.forEach(Runnable::run));
     }
 
-    private @Nullable Order following(List<E> events, List<Runnable> answers) {
-        return Math.max(events.size(), answers.size()) < TOGETHER ? messages.nextOrder() : null;
+    private @Nullable Order nextInBatch(List<E> events, List<Runnable> answers) {
+        return Math.max(events.size(), answers.size()) < MAX_BATCH_SIZE
+                ? messages.pollCommand()
+                : null;
     }
 
-    private Effect<E, S> look(S state, Look look) {
-        var sight = new Sight(entity.query(state, look.query()));
-        return then(Effect().none(), _ -> look.replyTo().tell(sight));
+    private Effect<E, S> onQuery(S state, Look message) {
+        var reply = new Sight(entity.query(state, message.query()));
+        return then(Effect().none(), _ -> message.replyTo().tell(reply));
     }
 
     /**
-     * Runs an action after the effect completes, and then releases the next queued message. Every message handler must finish with this method.
+     * Runs an action after the effect completes, and then releases the next queued message. Every
+     * message handler must finish with this method.
      */
     private Effect<E, S> then(EffectBuilder<E, S> effect, Consumer<S> act) {
         return effect.thenRun((S after) -> {
@@ -193,65 +205,69 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     }
 
     private void answer(
-            S after, C command, Decision<E> decision, @Nullable ActorRef<Outcome> replyTo) {
+            S after, C command, EntityDecision<E> decision, @Nullable ActorRef<Outcome> replyTo) {
         publish(
                 decision.events().stream()
                         .flatMap(event -> entity.published(event).stream())
                         .toList());
-        var told = new ArrayList<CommandEnvelope>();
-        if (surroundings.post() == null) {
-            told.addAll(decision.outgoing());
-            told.addAll(entity.outstanding(after));
+        var toForward = new ArrayList<CommandEnvelope>();
+        if (callbacks.commandSink() == null) {
+            toForward.addAll(decision.outgoing());
+            toForward.addAll(entity.outstanding(after));
         } else {
-            decision.outgoing().forEach(surroundings.post());
+            decision.outgoing().forEach(callbacks.commandSink());
             if (command instanceof NodeCommand.Declare) {
                 entity.outstanding(after).stream()
-                        .filter(open -> open.command() instanceof FabricCommand.Allocate)
-                        .forEach(told::add);
+                        .filter(pending -> pending.command() instanceof FabricCommand.Allocate)
+                        .forEach(toForward::add);
             }
-            remind(after);
+            scheduleResend(after);
         }
-        int decided = decision.events().size();
+        int eventCount = decision.events().size();
         if (replyTo != null) {
             replyTo.tell(
                     new Outcome(
-                            decided,
-                            shortened(decision.problems()),
-                            told,
+                            eventCount,
+                            truncate(decision.problems()),
+                            toForward,
                             entity.receipt(after, command)));
-        } else if (decided > 0) {
+        } else if (eventCount > 0) {
             decision.problems().forEach(problem -> context.getLog().warn(problem));
         }
     }
 
     private void publish(List<SignedRecord> records) {
         if (!records.isEmpty()) {
-            surroundings.audience().accept(records);
+            callbacks.recordSink().accept(records);
         }
     }
 
     private void resend(S state) {
-        if (surroundings.post() != null) {
-            entity.outstanding(state).forEach(surroundings.post());
-            remind(state);
+        if (callbacks.commandSink() != null) {
+            entity.outstanding(state).forEach(callbacks.commandSink());
+            scheduleResend(state);
         }
     }
 
-    private void remind(S state) {
+    private void scheduleResend(S state) {
         if (!timers.isTimerActive(Repeat.class) && !entity.outstanding(state).isEmpty()) {
-            timers.startSingleTimer(Repeat.class, new Repeat(), REPEAT);
+            timers.startSingleTimer(Repeat.class, new Repeat(), RESEND_INTERVAL);
         }
     }
 
     /**
-     * Truncates a list of problems to fit in one message, and appends the number of omitted problems.
+     * Truncates a list of problems to fit in one message, and appends the number of omitted
+     * problems.
      */
-    static List<String> shortened(List<String> problems) {
+    static List<String> truncate(List<String> problems) {
         var first =
-                MessageChunks.first(problems.iterator(), MessageChunks::size, MessageChunks.SIZE);
+                MessageChunks.first(
+                        problems.iterator(), MessageChunks::size, MessageChunks.MAX_BYTES);
         int more = problems.size() - first.size();
         if (more > 0) {
-            first.add("%d more problems are not shown: fix the problems above to see them".formatted(more));
+            first.add(
+                    "%d more problems are not shown: fix the problems above to see them"
+                            .formatted(more));
         }
         return first;
     }

@@ -6,7 +6,7 @@ import akka.actor.typed.ActorRef;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.sharding.HmacMessage;
 import io.selvedge.report.Receipt;
@@ -16,32 +16,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message protocol of an entity's actor. The names of the messages that cloud nodes exchange are serializer manifests and must not change.
+ * The message protocol of an entity's actor. The names of the messages that cloud nodes exchange
+ * are serializer manifests and must not change.
  */
 public sealed interface EntityMessage {
     /**
-     * A command for an entity. If {@code replyTo} is set, the entity replies after all resulting events are persisted.
+     * A command for an entity. If {@code replyTo} is set, the entity replies after all resulting
+     * events are persisted.
      */
     record Order(EntityCommand command, @Nullable ActorRef<Outcome> replyTo)
             implements EntityMessage, HmacMessage {}
 
     /**
-     * A read-only query for an entity. Older releases send this message without a query, and such a message is rejected.
+     * A read-only query for an entity. Older releases send this message without a query, and such a
+     * message is rejected.
      */
-    record Look(Query<?> query, ActorRef<Sight> replyTo) implements EntityMessage, HmacMessage {
+    record Look(EntityQuery<?> query, ActorRef<Sight> replyTo)
+            implements EntityMessage, HmacMessage {
         public Look {
             Objects.requireNonNull(query, "query");
         }
     }
 
-    /**
-     * An internal signal to process the next message in the {@link CommandQueue}.
-     */
+    /** An internal signal to process the next message in the {@link CommandQueue}. */
     record Next() implements EntityMessage {}
 
-    /**
-     * A timer signal to resend the entity's unanswered commands.
-     */
+    /** A timer signal to resend the entity's unanswered commands. */
     record Repeat() implements EntityMessage {}
 
     /**
@@ -49,8 +49,11 @@ public sealed interface EntityMessage {
      *
      * @param decided the number of events that the command persisted
      * @param problems messages that each describe an error and its fix
-     * @param outgoing the commands that the caller must forward to other entities; an entity that sends its own commands returns only a pending allocation claim, so that the caller learns if the claim is rejected
-     * @param receipt the receipt for the reporting node, or null if the command did not come from a node
+     * @param outgoing the commands that the caller must forward to other entities; an entity that
+     *     sends its own commands returns only a pending allocation claim, so that the caller learns
+     *     if the claim is rejected
+     * @param receipt the receipt for the reporting node, or null if the command did not come from a
+     *     node
      */
     record Outcome(
             int decided,
@@ -63,9 +66,7 @@ public sealed interface EntityMessage {
             outgoing = List.copyOf(outgoing);
         }
 
-        /**
-         * Combines this outcome with the outcome of a command that it triggered.
-         */
+        /** Combines this outcome with the outcome of a command that it triggered. */
         Outcome and(Outcome next) {
             return new Outcome(
                     decided + next.decided,
@@ -75,9 +76,7 @@ public sealed interface EntityMessage {
         }
     }
 
-    /**
-     * An entity's reply to a query.
-     */
+    /** An entity's reply to a query. */
     record Sight(QueryResult result) implements HmacMessage {
         public Sight {
             Objects.requireNonNull(result, "result");

@@ -37,121 +37,131 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Sends the desired state of a fabric to its entities until no entity persists a new event. All commands are idempotent, so they may be repeated at any time, even by two reconcilers concurrently. Methods block until the entities reply. Not thread-safe.
+ * Sends the desired state of a fabric to its entities until no entity persists a new event. All
+ * commands are idempotent, so they may be repeated at any time, even by two reconcilers
+ * concurrently. Methods block until the entities reply. Not thread-safe.
  */
 public final class IntentReconciler {
-    /**
-     * The maximum number of commands that are sent to entities concurrently.
-     */
-    private static final int WINDOW = 64;
+    /** The maximum number of commands that are sent to entities concurrently. */
+    private static final int MAX_IN_FLIGHT = 64;
 
-    private static final int PASSES_MAX = 10;
+    private static final int MAX_PASSES = 10;
 
-    private final Entities entities;
+    private final EntityClient entities;
     private final EntityId cluster;
     private final RandomGenerator random;
-    private final AckedCommands confirmed = new AckedCommands();
-    private final IntentRouterCache memory = new IntentRouterCache();
-    private NodeDirectory known = NodeDirectory.UNBORN;
+    private final AckedCommands acked = new AckedCommands();
+    private final IntentRouterCache cache = new IntentRouterCache();
+    private NodeDirectory known = NodeDirectory.EMPTY;
 
-    public IntentReconciler(Entities entities, String cluster, RandomGenerator random) {
+    public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
         this.entities = entities;
         this.cluster = new EntityId(EntityKind.CLUSTER, cluster);
         this.random = random;
     }
 
     /**
-     * The desired state of the fabric: the intent, with the registered and revoked keys of its nodes.
+     * The desired state of the fabric: the intent, with the registered and revoked keys of its
+     * nodes.
      *
      * @param keys the registered keys of each node, by node name
      * @param revoked the names of the nodes that are removed because their keys were revoked
-     * @param localRoutes the prefixes that this host already has routes to; used only when the fabric is created
+     * @param localRoutes the prefixes that this host already has routes to; used only when the
+     *     fabric is created
      */
-    public record Wish(
+    public record DesiredState(
             Intent intent,
             SortedMap<String, NodeKeys> keys,
             SortedSet<String> revoked,
             SortedSet<Cidr> localRoutes) {
-        public Wish {
+        public DesiredState {
             keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
             revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
             localRoutes = Collections.unmodifiableSortedSet(new TreeSet<>(localRoutes));
         }
 
-        /**
-         * Creates a desired state in which no node's keys are revoked.
-         */
-        public Wish(Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<Cidr> localRoutes) {
+        /** Creates a desired state in which no node's keys are revoked. */
+        public DesiredState(
+                Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<Cidr> localRoutes) {
             this(intent, keys, new TreeSet<>(), localRoutes);
         }
     }
 
     /**
-     * Thrown when an entity does not reply or replies with a failure. The operation can safely be retried.
+     * Thrown when an entity does not reply or replies with a failure. The operation can safely be
+     * retried.
      */
-    public static final class Unanswered extends Exception {
-        Unanswered(Throwable cause) {
+    public static final class NoReplyException extends Exception {
+        NoReplyException(Throwable cause) {
             super(String.valueOf(cause.getMessage()), cause);
         }
     }
 
     /**
-     * Lets the entities recover any of their records that exist in the fabric but are missing from the journal. Call this method before applying an intent; otherwise the entities could reuse record versions.
+     * Lets the entities recover any of their records that exist in the fabric but are missing from
+     * the journal. Call this method before applying an intent; otherwise the entities could reuse
+     * record versions.
      */
-    public void find(Collection<SignedRecord> held) throws Unanswered, InterruptedException {
-        int decided = 1;
-        for (int pass = 0; !held.isEmpty() && decided > 0 && pass < PASSES_MAX; pass++) {
-            decided = say(IntentRouter.found(writers(held), held), new TreeSet<>(), _ -> {});
-            if (decided > 0) {
-                confirmed.forget();
+    public void recoverRecords(Collection<SignedRecord> records)
+            throws NoReplyException, InterruptedException {
+        int eventCount = 1;
+        for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
+            eventCount =
+                    sendAll(
+                            IntentRouter.recoveryCommands(slotOwners(records), records),
+                            new TreeSet<>(),
+                            _ -> {});
+            if (eventCount > 0) {
+                acked.clear();
             }
         }
     }
 
     /**
-     * Makes the next reconciliation resend all commands. Call this method some time after a timeout, because a delayed command may still arrive and undo a later command.
+     * Makes the next reconciliation resend all commands. Call this method some time after a
+     * timeout, because a delayed command may still arrive and undo a later command.
      */
-    public void repeat() {
-        confirmed.forget();
+    public void forceResend() {
+        acked.clear();
     }
 
     /**
-     * Applies the desired state as far as possible, and returns a message for each remaining problem.
+     * Applies the desired state as far as possible, and returns a message for each remaining
+     * problem.
      */
-    public SortedSet<String> fulfil(Wish wish) throws Unanswered, InterruptedException {
-        var router = new IntentRouter(wish.intent(), wish.keys(), wish.revoked(), memory);
+    public SortedSet<String> reconcile(DesiredState desired)
+            throws NoReplyException, InterruptedException {
+        var router = new IntentRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
         var problems = new TreeSet<String>();
         int passes = 0;
-        int decided;
+        int eventCount;
         NodeDirectory before;
         do {
             problems.clear();
             before = directory();
-            decided = pass(router, before, wish.localRoutes(), problems);
-        } while ((decided > 0 || !directory().agreesWith(before)) && ++passes < PASSES_MAX);
+            eventCount = pass(router, before, desired.localRoutes(), problems);
+        } while ((eventCount > 0 || !directory().sameVersionAs(before)) && ++passes < MAX_PASSES);
         return problems;
     }
 
-    /**
-     * Returns the current published records of all entities.
-     */
-    public List<SignedRecord> published() throws Unanswered, InterruptedException {
-        var asked = new TreeSet<>(List.of(cluster));
+    /** Returns the current published records of all entities. */
+    public List<SignedRecord> published() throws NoReplyException, InterruptedException {
+        var entityIds = new TreeSet<>(List.of(cluster));
         var directory = directory();
-        asked.addAll(directory.named().values());
+        entityIds.addAll(directory.named().values());
         for (var member : directory.members().values()) {
             var node = new Subject(directory.cluster(), member.uid());
-            asked.add(new EntityId(EntityKind.NODE, node.toString()));
+            entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
         }
         var published = new ArrayList<SignedRecord>();
-        for (var entity : asked) {
+        for (var entity : entityIds) {
             int size;
             int read = 0;
             do {
-                var standing = answer(entities.ask(entity, new PublishedRecords.From(read)));
-                published.addAll(standing.records());
-                read += standing.records().size();
-                size = standing.size();
+                var page = await(entities.ask(entity, new PublishedRecords.From(read)));
+                published.addAll(page.records());
+                read += page.records().size();
+                size = page.size();
             } while (read < size);
         }
         return published;
@@ -162,64 +172,67 @@ public final class IntentReconciler {
             NodeDirectory directory,
             SortedSet<Cidr> localRoutes,
             SortedSet<String> problems)
-            throws Unanswered, InterruptedException {
-        confirmed.resume(directory.mandate());
-        var chance = new byte[32];
-        random.nextBytes(chance);
-        var intended = router.intend(directory, localRoutes, Bytes.of(chance));
-        problems.addAll(intended.problems());
+            throws NoReplyException, InterruptedException {
+        acked.resume(directory.mandate());
+        var randomBytes = new byte[32];
+        random.nextBytes(randomBytes);
+        var fabricRoutes = router.fabricCommands(directory, localRoutes, Bytes.of(randomBytes));
+        problems.addAll(fabricRoutes.problems());
         int changes = 0;
-        for (var change : intended.outgoing()) {
-            if (say(List.of(change), problems, _ -> {}) == 0) {
+        for (var change : fabricRoutes.outgoing()) {
+            if (sendAll(List.of(change), problems, _ -> {}) == 0) {
                 // The change was rejected or already applied. The next directory read shows which.
                 break;
             }
             changes++;
         }
-        confirmed.advance(changes);
+        acked.advance(changes);
         if (changes > 0) {
             return changes;
         }
-        var routes = router.route(directory, confirmed);
+        var routes = router.route(directory, acked);
         problems.addAll(routes.problems());
-        return say(routes.outgoing(), problems, confirmed::confirm);
+        return sendAll(routes.outgoing(), problems, acked::acknowledge);
     }
 
     /**
-     * Returns the node directory. The cached directory is reused unless the first page shows a change.
+     * Returns the node directory. The cached directory is reused unless the first page shows a
+     * change.
      */
-    private NodeDirectory directory() throws Unanswered, InterruptedException {
-        var read = page(NodeDirectory.Behind.NOBODY);
-        if (known.agreesWith(read)) {
+    private NodeDirectory directory() throws NoReplyException, InterruptedException {
+        var read = page(NodeDirectory.PageQuery.FIRST);
+        if (known.sameVersionAs(read)) {
             return known;
         }
-        while (!read.isWhole()) {
+        while (!read.isComplete()) {
             var page = page(read.next());
-            read = page.agreesWith(read) ? read.with(page) : page(NodeDirectory.Behind.NOBODY);
+            read = page.sameVersionAs(read) ? read.with(page) : page(NodeDirectory.PageQuery.FIRST);
         }
         known = read;
         return read;
     }
 
-    private NodeDirectory page(NodeDirectory.Behind behind)
-            throws Unanswered, InterruptedException {
-        return answer(entities.ask(cluster, behind));
+    private NodeDirectory page(NodeDirectory.PageQuery query)
+            throws NoReplyException, InterruptedException {
+        return await(entities.ask(cluster, query));
     }
 
     /**
-     * Looks up the owners of the given records. A revocation belongs to the entity of the node that had the revoked key.
+     * Looks up the owners of the given records. A revocation belongs to the entity of the node that
+     * had the revoked key.
      */
-    private SlotOwners writers(Collection<SignedRecord> held)
-            throws Unanswered, InterruptedException {
-        var revoked = held.stream().flatMap(record -> SlotOwners.revoked(record.slot()).stream());
+    private SlotOwners slotOwners(Collection<SignedRecord> records)
+            throws NoReplyException, InterruptedException {
+        var revoked =
+                records.stream().flatMap(record -> SlotOwners.revoked(record.slot()).stream());
         var holders = new TreeMap<RecordKey, String>();
         for (var keys :
                 MessageChunks.of(
                         revoked.toList(),
                         key -> MessageChunks.size(key.hex()),
-                        MessageChunks.SIZE)) {
+                        MessageChunks.MAX_BYTES)) {
             holders.putAll(
-                    answer(entities.ask(cluster, new KeyHolders.Of(new TreeSet<>(keys)))).uids());
+                    await(entities.ask(cluster, new KeyHolders.Of(new TreeSet<>(keys)))).uids());
         }
         return new SlotOwners(
                 cluster.id(),
@@ -231,30 +244,31 @@ public final class IntentReconciler {
     /**
      * Sends all commands and returns the number of events that they persisted.
      *
-     * @param settled receives each command that caused no problem
+     * @param onSuccess receives each command that caused no problem
      */
-    private int say(
+    private int sendAll(
             List<CommandEnvelope> outgoing,
             SortedSet<String> problems,
-            Consumer<CommandEnvelope> settled)
-            throws Unanswered, InterruptedException {
-        int decided = 0;
-        for (var part : MessageChunks.of(outgoing, _ -> 1, WINDOW)) {
+            Consumer<CommandEnvelope> onSuccess)
+            throws NoReplyException, InterruptedException {
+        int eventCount = 0;
+        for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {
             var answers = part.stream().map(this::send).toList();
             for (int i = 0; i < part.size(); i++) {
-                var outcome = answer(answers.get(i));
-                decided += outcome.decided();
+                var outcome = await(answers.get(i));
+                eventCount += outcome.decided();
                 problems.addAll(outcome.problems());
                 if (outcome.problems().isEmpty()) {
-                    settled.accept(part.get(i));
+                    onSuccess.accept(part.get(i));
                 }
             }
         }
-        return decided;
+        return eventCount;
     }
 
     /**
-     * Sends a command and forwards the allocation claim that it triggers, if any, so that the outcome includes a rejection of the claim.
+     * Sends a command and forwards the allocation claim that it triggers, if any, so that the
+     * outcome includes a rejection of the claim.
      */
     private CompletionStage<Outcome> send(CommandEnvelope envelope) {
         return entities.send(envelope)
@@ -264,12 +278,13 @@ public final class IntentReconciler {
                                 : entities.send(own.outgoing().getFirst()).thenApply(own::and));
     }
 
-    private static <T> T answer(CompletionStage<T> asked) throws Unanswered, InterruptedException {
+    private static <T> T await(CompletionStage<T> reply)
+            throws NoReplyException, InterruptedException {
         try {
-            CompletableFuture<T> future = asked.toCompletableFuture();
+            CompletableFuture<T> future = reply.toCompletableFuture();
             return future.get();
         } catch (ExecutionException failed) {
-            throw new Unanswered(failed.getCause() == null ? failed : failed.getCause());
+            throw new NoReplyException(failed.getCause() == null ? failed : failed.getCause());
         }
     }
 }

@@ -11,18 +11,18 @@ import akka.actor.typed.javadsl.AskPattern;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.behavior.EntityBehavior.Surroundings;
+import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
 import io.selvedge.actors.behavior.EntityMessage.Look;
 import io.selvedge.actors.behavior.EntityMessage.Order;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.Sight;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.serialization.JournalModule;
+import io.selvedge.actors.serialization.JournalJacksonModule;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -39,32 +39,34 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Runs the entities of a fabric in a single process that has exclusive use of the journal, without an Akka cluster. Enrollment uses this class before any node is running. A command completes only after all commands that it triggers in other entities have completed.
+ * Runs the entities of a fabric in a single process that has exclusive use of the journal, without
+ * an Akka cluster. Enrollment uses this class before any node is running. A command completes only
+ * after all commands that it triggers in other entities have completed.
  */
-public final class LocalEntities implements Entities, AutoCloseable {
+public final class LocalEntities implements EntityClient, AutoCloseable {
     /**
-     * The timeout for an entity's reply. Local messages are never lost, so the timeout only has to allow for an overloaded host.
+     * The timeout for an entity's reply. Local messages are never lost, so the timeout only has to
+     * allow for an overloaded host.
      */
-    private static final Duration ASK = Duration.ofMinutes(1);
+    private static final Duration ASK_TIMEOUT = Duration.ofMinutes(1);
 
     private sealed interface Message {}
 
-    /**
-     * Forwards a message to an entity, starting the entity's actor if necessary.
-     */
-    private record Pass(EntityId to, EntityMessage message) implements Message {}
+    /** Forwards a message to an entity, starting the entity's actor if necessary. */
+    private record Forward(EntityId to, EntityMessage message) implements Message {}
 
     /**
-     * Signals that an entity's actor has stopped because a journal write failed. The next message starts the actor again.
+     * Signals that an entity's actor has stopped because a journal write failed. The next message
+     * starts the actor again.
      */
     private record Stopped(EntityId entity) implements Message {}
 
     private final ActorSystem<Message> system;
 
-    public LocalEntities(Journal journal, EntityCores cores) {
+    public LocalEntities(Journal journal, EntityFactory factory) {
         var settings =
                 journal.settings()
-                        .withFallback(JournalModule.settings())
+                        .withFallback(JournalJacksonModule.settings())
                         .withFallback(
                                 ConfigFactory.parseMap(
                                         Map.of(
@@ -78,49 +80,47 @@ public final class LocalEntities implements Entities, AutoCloseable {
                                                 "WARNING")))
                         .withFallback(ConfigFactory.defaultReference())
                         .resolve();
-        system = ActorSystem.create(Guardian.create(cores), "enrolment", settings);
+        system = ActorSystem.create(Guardian.create(factory), "enrolment", settings);
     }
 
     @Override
     public CompletionStage<Outcome> send(CommandEnvelope envelope) {
-        return pass(envelope)
+        return forward(envelope)
                 .thenCompose(first -> {
-                    var said = new HashSet<>(Set.of(envelope));
-                    var open =
-                            new ArrayDeque<>(first.outgoing().stream().filter(said::add).toList());
-                    return follow(open, said, first);
+                    var sent = new HashSet<>(Set.of(envelope));
+                    var pending =
+                            new ArrayDeque<>(first.outgoing().stream().filter(sent::add).toList());
+                    return forwardAll(pending, sent, first);
                 });
     }
 
     @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query) {
-        return this.<Sight>pass(entity, replyTo -> new Look(query, replyTo))
-                .thenApply(sight -> query.result().cast(sight.result()));
+    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+        return this.<Sight>forward(entity, replyTo -> new Look(query, replyTo))
+                .thenApply(reply -> query.result().cast(reply.result()));
     }
 
-    /**
-     * Terminates the actor system and waits until all actors have stopped.
-     */
+    /** Terminates the actor system and waits until all actors have stopped. */
     @Override
     public void close() {
         system.terminate();
         system.getWhenTerminated().toCompletableFuture().join();
     }
 
-    private CompletionStage<Outcome> follow(
-            Deque<CommandEnvelope> open, Set<CommandEnvelope> said, Outcome soFar) {
-        var envelope = open.poll();
+    private CompletionStage<Outcome> forwardAll(
+            Deque<CommandEnvelope> pending, Set<CommandEnvelope> sent, Outcome soFar) {
+        var envelope = pending.poll();
         if (envelope == null) {
             return CompletableFuture.completedFuture(soFar);
         }
-        return pass(envelope)
+        return forward(envelope)
                 .thenCompose(outcome -> {
-                    outcome.outgoing().stream().filter(said::add).forEach(open::add);
+                    outcome.outgoing().stream().filter(sent::add).forEach(pending::add);
                     var problems = new LinkedHashSet<>(soFar.problems());
                     problems.addAll(outcome.problems());
-                    return follow(
-                            open,
-                            said,
+                    return forwardAll(
+                            pending,
+                            sent,
                             new Outcome(
                                     soFar.decided() + outcome.decided(),
                                     List.copyOf(problems),
@@ -129,38 +129,42 @@ public final class LocalEntities implements Entities, AutoCloseable {
                 });
     }
 
-    private CompletionStage<Outcome> pass(CommandEnvelope envelope) {
-        return pass(envelope.to(), replyTo -> new Order(envelope.command(), replyTo));
+    private CompletionStage<Outcome> forward(CommandEnvelope envelope) {
+        return forward(envelope.to(), replyTo -> new Order(envelope.command(), replyTo));
     }
 
-    private <T> CompletionStage<T> pass(EntityId to, Function<ActorRef<T>, EntityMessage> message) {
+    private <T> CompletionStage<T> forward(
+            EntityId to, Function<ActorRef<T>, EntityMessage> message) {
         return AskPattern.ask(
-                system, replyTo -> new Pass(to, message.apply(replyTo)), ASK, system.scheduler());
+                system,
+                replyTo -> new Forward(to, message.apply(replyTo)),
+                ASK_TIMEOUT,
+                system.scheduler());
     }
 
     private static final class Guardian extends AbstractBehavior<Message> {
-        private final EntityCores cores;
+        private final EntityFactory factory;
         private final Map<EntityId, ActorRef<EntityMessage>> running = new HashMap<>();
 
-        private Guardian(ActorContext<Message> context, EntityCores cores) {
+        private Guardian(ActorContext<Message> context, EntityFactory factory) {
             super(context);
-            this.cores = cores;
+            this.factory = factory;
         }
 
-        static Behavior<Message> create(EntityCores cores) {
-            return Behaviors.setup(context -> new Guardian(context, cores));
+        static Behavior<Message> create(EntityFactory factory) {
+            return Behaviors.setup(context -> new Guardian(context, factory));
         }
 
         @Override
         public Receive<Message> createReceive() {
             return newReceiveBuilder()
-                    .onMessage(Pass.class, this::onPass)
+                    .onMessage(Forward.class, this::onForward)
                     .onMessage(Stopped.class, this::onStopped)
                     .build();
         }
 
-        private Behavior<Message> onPass(Pass pass) {
-            running.computeIfAbsent(pass.to(), this::spawn).tell(pass.message());
+        private Behavior<Message> onForward(Forward forward) {
+            running.computeIfAbsent(forward.to(), this::spawn).tell(forward.message());
             return this;
         }
 
@@ -174,7 +178,7 @@ public final class LocalEntities implements Entities, AutoCloseable {
                     getContext()
                             .spawn(
                                     EntityBehavior.create(
-                                            id, cores.of(id), new Surroundings(_ -> {}, null)),
+                                            id, factory.of(id), new Callbacks(_ -> {}, null)),
                                     URLEncoder.encode(id.toString(), StandardCharsets.UTF_8));
             getContext().watchWith(entity, new Stopped(id));
             return entity;

@@ -7,7 +7,7 @@ import io.selvedge.actors.authority.MemoryAuthority.Faults;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import java.io.IOException;
 import java.util.List;
@@ -16,9 +16,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * An in-memory implementation of the fabric's entities that replies synchronously and can simulate journal failures. Not thread-safe.
+ * An in-memory implementation of the fabric's entities that replies synchronously and can simulate
+ * journal failures. Not thread-safe.
  */
-public final class MemoryEntities implements Entities {
+public final class MemoryEntities implements EntityClient {
     private static final Faults FAILING = new Faults(1, 0, 0);
 
     private final MemoryAuthority authority;
@@ -36,7 +37,8 @@ public final class MemoryEntities implements Entities {
     }
 
     /**
-     * Makes the given number of subsequent commands fail after persisting only some of their events.
+     * Makes the given number of subsequent commands fail after persisting only some of their
+     * events.
      */
     public void failNext(int times) {
         failures = times;
@@ -44,24 +46,24 @@ public final class MemoryEntities implements Entities {
 
     @Override
     public CompletionStage<Outcome> send(CommandEnvelope envelope) {
-        int before = authority.decided();
+        int before = authority.eventCount();
         authority.send(envelope);
         if (failures > 0) {
             failures--;
-            authority.suffer(FAILING);
+            authority.injectFaults(FAILING);
             authority.deliver();
-            authority.suffer(Faults.NONE);
+            authority.injectFaults(Faults.NONE);
             return CompletableFuture.failedFuture(new IOException("simulated journal failure"));
         }
         delivery.accept(authority);
         var problems = List.copyOf(authority.problems());
-        int decided = authority.decided() - before;
+        int eventCount = authority.eventCount() - before;
         return CompletableFuture.completedFuture(
-                new Outcome(decided, problems, List.of(), authority.receipt(envelope)));
+                new Outcome(eventCount, problems, List.of(), authority.receipt(envelope)));
     }
 
     @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query) {
+    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
         return CompletableFuture.completedFuture(authority.query(entity, query));
     }
 }

@@ -9,8 +9,8 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.EntityContext;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
-import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.behavior.EntityBehavior.Surroundings;
+import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
 import io.selvedge.actors.behavior.EntityMessage.Look;
 import io.selvedge.actors.behavior.EntityMessage.Order;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
@@ -18,12 +18,12 @@ import io.selvedge.actors.behavior.EntityMessage.Sight;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.persistence.EntityNames;
 import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.PersistenceIds;
+import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.actors.sharding.ShardedKind;
-import io.selvedge.actors.sharding.Sharding;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -39,51 +39,57 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Gives a cloud node access to the fabric's entities, which Akka Cluster Sharding distributes across all cloud nodes. Register {@link #sharding} as a component of the Akka cluster.
+ * Gives a cloud node access to the fabric's entities, which Akka Cluster Sharding distributes
+ * across all cloud nodes. Register {@link #sharding} as a component of the Akka cluster.
  */
-public final class ShardedEntities implements Entities {
+public final class ShardedEntities implements EntityClient {
     /**
-     * The timeout for one attempt to reach an entity. A message to a failed cloud node is lost, so it is retried and reaches the entity's next owner. If only the reply was lost, the retry persists no events.
+     * The timeout for one attempt to reach an entity. A message to a failed cloud node is lost, so
+     * it is retried and reaches the entity's next owner. If only the reply was lost, the retry
+     * persists no events.
      */
-    private static final Duration ASK = Duration.ofMillis(2_500);
+    private static final Duration ASK_TIMEOUT = Duration.ofMillis(2_500);
 
-    private static final int ASKS = 4;
-
-    /**
-     * The extra time after which a request fails even if Akka's own timeout never fires, as happens when the actor system terminates.
-     */
-    private static final Duration GRACE = Duration.ofMillis(500);
+    private static final int MAX_ATTEMPTS = 4;
 
     /**
-     * The idle time after which a Tunnel entity is passivated. A Community of 100 nodes has 4,950 tunnels, and most of them are idle.
+     * The extra time after which a request fails even if Akka's own timeout never fires, as happens
+     * when the actor system terminates.
      */
-    private static final Duration TUNNEL_IDLE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
+
+    /**
+     * The idle time after which a Tunnel entity is passivated. A Community of 100 nodes has 4,950
+     * tunnels, and most of them are idle.
+     */
+    private static final Duration TUNNEL_IDLE_TIMEOUT = Duration.ofMinutes(2);
 
     private final Map<EntityKind, ShardedKind<EntityMessage>> kinds =
             new EnumMap<>(EntityKind.class);
-    private final Sharding sharding;
+    private final AuthoritySharding sharding;
 
     /**
      * Creates the sharded entity types of a fabric.
      *
-     * @param audience receives the records that the entities on this cloud node publish; see {@link Surroundings}
+     * @param recordSink receives the records that the entities on this cloud node publish; see
+     *     {@link Callbacks}
      */
     public ShardedEntities(
-            Journal journal, EntityCores cores, Consumer<List<SignedRecord>> audience) {
+            Journal journal, EntityFactory factory, Consumer<List<SignedRecord>> recordSink) {
         for (var kind : EntityKind.values()) {
             kinds.put(
                     kind,
                     new ShardedKind<>(
                             key(kind),
                             kind == EntityKind.TUNNEL
-                                    ? new ShardedKind.Stay.While(TUNNEL_IDLE)
-                                    : new ShardedKind.Stay.Remembered(),
-                            context -> behavior(kind, context, cores, audience)));
+                                    ? new ShardedKind.Retention.UntilIdle(TUNNEL_IDLE_TIMEOUT)
+                                    : new ShardedKind.Retention.Remembered(),
+                            context -> behavior(kind, context, factory, recordSink)));
         }
-        sharding = new Sharding(journal, List.copyOf(kinds.values()), cores.sealKey());
+        sharding = new AuthoritySharding(journal, List.copyOf(kinds.values()), factory.hmacKey());
     }
 
-    public Sharding sharding() {
+    public AuthoritySharding sharding() {
         return sharding;
     }
 
@@ -91,64 +97,74 @@ public final class ShardedEntities implements Entities {
     public CompletionStage<Outcome> send(CommandEnvelope envelope) {
         return entity(
                 envelope.to(),
-                entity -> entity.ask(replyTo -> new Order(envelope.command(), replyTo), ASK));
+                entity ->
+                        entity.ask(replyTo -> new Order(envelope.command(), replyTo), ASK_TIMEOUT));
     }
 
     @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId id, Query<R> query) {
-        return entity(id, entity -> entity.<Sight>ask(replyTo -> new Look(query, replyTo), ASK))
-                .thenApply(sight -> query.result().cast(sight.result()));
+    public <R extends QueryResult> CompletionStage<R> ask(EntityId id, EntityQuery<R> query) {
+        return entity(
+                        id,
+                        entity ->
+                                entity.<Sight>ask(replyTo -> new Look(query, replyTo), ASK_TIMEOUT))
+                .thenApply(reply -> query.result().cast(reply.result()));
     }
 
     private <T> CompletionStage<T> entity(
             EntityId id, Function<EntityRef<EntityMessage>, CompletionStage<T>> ask) {
-        var kind = Objects.requireNonNull(kinds.get(id.kind()), "no sharded type is registered for this entity kind");
-        return asked(
+        var kind =
+                Objects.requireNonNull(
+                        kinds.get(id.kind()), "no sharded type is registered for this entity kind");
+        return askWithRetry(
                 () ->
                         sharding.entity(kind, id.id())
                                 .map(ask)
                                 .orElseThrow(() ->
                                         new IllegalStateException(
                                                 "the Akka cluster has not started on this node")),
-                ASKS);
+                MAX_ATTEMPTS);
     }
 
     /**
-     * Sends a request and retries it after a timeout. A terminating actor system throws on new requests and cancels the timers of pending requests, so this method converts exceptions to failed stages and adds its own timeout.
+     * Sends a request and retries it after a timeout. A terminating actor system throws on new
+     * requests and cancels the timers of pending requests, so this method converts exceptions to
+     * failed stages and adds its own timeout.
      */
-    private static <T> CompletionStage<T> asked(Supplier<CompletionStage<T>> ask, int times) {
+    private static <T> CompletionStage<T> askWithRetry(
+            Supplier<CompletionStage<T>> ask, int attempts) {
         var answer =
                 CompletableFuture.completedFuture(ask)
                         .thenCompose(Supplier::get)
-                        .orTimeout(ASK.plus(GRACE).toMillis(), TimeUnit.MILLISECONDS);
-        return times == 1
+                        .orTimeout(
+                                ASK_TIMEOUT.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
+        return attempts == 1
                 ? answer
                 : answer.exceptionallyCompose(failed ->
-                        isLost(failed)
-                                ? asked(ask, times - 1)
+                        isTimeout(failed)
+                                ? askWithRetry(ask, attempts - 1)
                                 : CompletableFuture.failedFuture(failed));
     }
 
-    private static boolean isLost(Throwable failed) {
+    private static boolean isTimeout(Throwable failed) {
         return failed instanceof TimeoutException || failed.getCause() instanceof TimeoutException;
     }
 
     private static EntityTypeKey<EntityMessage> key(EntityKind kind) {
-        return EntityTypeKey.create(EntityMessage.class, EntityNames.kind(kind));
+        return EntityTypeKey.create(EntityMessage.class, PersistenceIds.kind(kind));
     }
 
     private static Behavior<EntityMessage> behavior(
             EntityKind kind,
             EntityContext<EntityMessage> context,
-            EntityCores cores,
-            Consumer<List<SignedRecord>> audience) {
+            EntityFactory factory,
+            Consumer<List<SignedRecord>> recordSink) {
         var id = new EntityId(kind, context.getEntityId());
         return Behaviors.setup(actor -> {
             var system = actor.getSystem();
             return EntityBehavior.create(
                     id,
-                    cores.of(id),
-                    new Surroundings(audience, envelope -> post(system, envelope)));
+                    factory.of(id),
+                    new Callbacks(recordSink, envelope -> post(system, envelope)));
         });
     }
 

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The Akka actors that run the authority's entities, and the clients that send them commands. {@link io.selvedge.actors.behavior.EntityBehavior} runs one entity. {@link io.selvedge.actors.behavior.ShardedEntities} distributes all entities across the cloud nodes, and {@link io.selvedge.actors.behavior.LocalEntities} runs them in a single process. {@link io.selvedge.actors.behavior.IntentReconciler} sends the desired state to the entities in either setup.
+ * The Akka actors that run the authority's entities, and the clients that send them commands.
+ * {@link io.selvedge.actors.behavior.EntityBehavior} runs one entity. {@link
+ * io.selvedge.actors.behavior.ShardedEntities} distributes all entities across the cloud nodes, and
+ * {@link io.selvedge.actors.behavior.LocalEntities} runs them in a single process. {@link
+ * io.selvedge.actors.behavior.IntentReconciler} sends the desired state to the entities in either
+ * setup.
  */
 @NullMarked
 package io.selvedge.actors.behavior;

@@ -22,7 +22,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command for the Fabric entity, which manages the fabric's settings, membership and address allocation.
+ * A command for the Fabric entity, which manages the fabric's settings, membership and address
+ * allocation.
  */
 public sealed interface FabricCommand extends EntityCommand {
     @Override
@@ -34,12 +35,15 @@ public sealed interface FabricCommand extends EntityCommand {
      * Applies the changes of an intent, or one chunk of them, to the Fabric entity.
      *
      * @param digest the digest that identifies the intent
-     * @param basis the revision against which the changes were computed; the command is rejected if the revision has changed since then
+     * @param basis the revision against which the changes were computed; the command is rejected if
+     *     the revision has changed since then
      * @param whole whether this command completes the intent; if false, more commands follow
-     * @param admitted the uid of each added node, by node name; the uid is empty if the manifest has none
+     * @param admitted the uid of each added node, by node name; the uid is empty if the manifest
+     *     has none
      * @param dismissed the names of the removed nodes
      * @param named the Communities and services that appear for the first time
-     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixes} that the authority's host already has routes to; used only when the fabric is created
+     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixes} that the authority's host
+     *     already has routes to; used only when the fabric is created
      * @param chance 32 random bytes, from which the fabric CIDR and node uids are generated
      */
     record Intend(
@@ -60,9 +64,7 @@ public sealed interface FabricCommand extends EntityCommand {
             taken = Collections.unmodifiableSortedSet(new TreeSet<>(taken));
         }
 
-        /**
-         * Describes the command without its random bytes, which must not appear in logs.
-         */
+        /** Describes the command without its random bytes, which must not appear in logs. */
         @Override
         public String toString() {
             return "Intend[%s, %s, %s, %s, %s]"
@@ -71,15 +73,18 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Requests a node's unique fabric address, pod CIDRs and keys. The Fabric entity answers every request, including a repeated request.
+     * Requests a node's unique fabric address, pod CIDRs and keys. The Fabric entity answers every
+     * request, including a repeated request.
      *
-     * @param mandate the intent version that declared the node; a claim with a later version supersedes an earlier claim
+     * @param mandate the intent version that declared the node; a claim with a later version
+     *     supersedes an earlier claim
      */
     record Allocate(String uid, IntentVersion mandate, AllocationClaim claim)
             implements FabricCommand {}
 
     /**
-     * Delivers the Fabric entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     * Delivers the Fabric entity's own records that were found in the fabric, so that it can
+     * recover any that its journal lost.
      */
     record Found(List<SignedRecord> records) implements FabricCommand {
         public Found {
@@ -88,7 +93,8 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Reports that the fabric has records that are missing from an entity's journal, so that the Fabric entity starts a higher epoch.
+     * Reports that the fabric has records that are missing from an entity's journal, so that the
+     * Fabric entity starts a higher epoch.
      *
      * @param version the highest version of the recovered records
      * @param lost the node's recovered allocation, or null if none was found

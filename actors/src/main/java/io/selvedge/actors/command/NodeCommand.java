@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -16,18 +16,14 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A command for the Node entity, which manages one node's grant and journals its reports.
- */
+/** A command for the Node entity, which manages one node's grant and journals its reports. */
 public sealed interface NodeCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
         return EntityKind.NODE;
     }
 
-    /**
-     * Sets the desired state of the node.
-     */
+    /** Sets the desired state of the node. */
     record Declare(IntentVersion mandate, NodeSpec spec) implements NodeCommand {}
 
     /**
@@ -40,15 +36,17 @@ public sealed interface NodeCommand extends EntityCommand {
     /**
      * The Fabric entity's acceptance of a node's allocation claim, with the allocated addresses.
      */
-    record Grant(AllocationClaim claim, Allocation allocation) implements NodeCommand {}
+    record Grant(AllocationClaim claim, NodeAllocation allocation) implements NodeCommand {}
 
     /**
-     * The Fabric entity's rejection of a node's allocation claim. The node's previous allocation remains valid.
+     * The Fabric entity's rejection of a node's allocation claim. The node's previous allocation
+     * remains valid.
      */
     record Refuse(AllocationClaim claim, String problem) implements NodeCommand {}
 
     /**
-     * Delivers the Node entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     * Delivers the Node entity's own records that were found in the fabric, so that it can recover
+     * any that its journal lost.
      */
     record Found(List<SignedRecord> records) implements NodeCommand {
         public Found {
@@ -56,18 +54,15 @@ public sealed interface NodeCommand extends EntityCommand {
         }
     }
 
-    /**
-     * A node's request for a new epoch in which to number its reports.
-     */
+    /** A node's request for a new epoch in which to number its reports. */
     record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
 
-    /**
-     * Delivers a batch of a node's reports. Batches may arrive out of order and more than once.
-     */
+    /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
     record Take(Batch batch, Instant receivedAt) implements NodeCommand {}
 
     /**
-     * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the given report.
+     * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
+     * given report.
      */
     record Told(Subject peer, ReportId upTo) implements NodeCommand {}
 }

@@ -7,9 +7,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Subject;
 import java.util.List;
 
-/**
- * A command for the Tunnel entity, which journals the history of the tunnel between two nodes.
- */
+/** A command for the Tunnel entity, which journals the history of the tunnel between two nodes. */
 public sealed interface TunnelCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
@@ -17,7 +15,8 @@ public sealed interface TunnelCommand extends EntityCommand {
     }
 
     /**
-     * Delivers one node's reports about a tunnel, oldest first. The Tunnel entity acknowledges every delivery after the reports are journaled.
+     * Delivers one node's reports about a tunnel, oldest first. The Tunnel entity acknowledges
+     * every delivery after the reports are journaled.
      *
      * @param peer the node at the other end of the tunnel
      */
@@ -25,7 +24,8 @@ public sealed interface TunnelCommand extends EntityCommand {
         public Hear {
             said = List.copyOf(said);
             if (said.isEmpty()) {
-                throw new IllegalArgumentException("a tunnel command must contain at least one report");
+                throw new IllegalArgumentException(
+                        "a tunnel command must contain at least one report");
             }
         }
     }

@@ -4,18 +4,18 @@ package io.selvedge.actors.command;
 
 import io.selvedge.model.Subject;
 
-/**
- * Identifies a tunnel by the subjects of its two nodes, in ascending order.
- */
+/** Identifies a tunnel by the subjects of its two nodes, in ascending order. */
 public record TunnelId(Subject low, Subject high) {
     /**
-     * The separator between the two subjects in a tunnel id. A subject must not contain this character.
+     * The separator between the two subjects in a tunnel id. A subject must not contain this
+     * character.
      */
-    public static final char BETWEEN = '|';
+    public static final char SEPARATOR = '|';
 
     public TunnelId {
         if (low.compareTo(high) >= 0) {
-            throw new IllegalArgumentException("the subjects of a tunnel id must be in ascending order: " + low + ", " + high);
+            throw new IllegalArgumentException(
+                    "the subjects of a tunnel id must be in ascending order: " + low + ", " + high);
         }
     }
 
@@ -25,6 +25,6 @@ public record TunnelId(Subject low, Subject high) {
 
     @Override
     public String toString() {
-        return low.toString() + BETWEEN + high;
+        return low.toString() + SEPARATOR + high;
     }
 }

@@ -3,7 +3,8 @@
 package io.selvedge.actors.entity;
 
 /**
- * A command together with the id of its target entity. The command may be lost, duplicated or reordered in transit.
+ * A command together with the id of its target entity. The command may be lost, duplicated or
+ * reordered in transit.
  */
 public record CommandEnvelope(EntityId to, EntityCommand command) {
     public CommandEnvelope(String id, EntityCommand command) {

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.function.BiFunction;
 
 /**
- * Collects the events, outgoing commands and problems of an entity's decision, and tracks the state that results from the events.
+ * Collects the events, outgoing commands and problems of an entity's decision, and tracks the state
+ * that results from the events.
  */
 public final class DecisionBuilder<E, S> {
     private final BiFunction<S, E, S> evolve;
@@ -25,10 +26,8 @@ public final class DecisionBuilder<E, S> {
         return state;
     }
 
-/**
-     * Adds an event to the decision and applies it to the tracked state.
-     */
-    public void happen(E event) {
+    /** Adds an event to the decision and applies it to the tracked state. */
+    public void emit(E event) {
         events.add(event);
         state = evolve.apply(state, event);
     }
@@ -41,7 +40,7 @@ public final class DecisionBuilder<E, S> {
         problems.add(problem);
     }
 
-    public Decision<E> decision() {
-        return new Decision<>(events, outgoing, problems);
+    public EntityDecision<E> build() {
+        return new EntityDecision<>(events, outgoing, problems);
     }
 }

@@ -9,23 +9,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The side-effect-free logic of a sharded, event-sourced entity. The actor that runs the entity persists the events from {@link #decide} in order, applies them to the state, and only then sends the outgoing commands.
+ * The side-effect-free logic of a sharded, event-sourced entity. The actor that runs the entity
+ * persists the events from {@link #decide} in order, applies them to the state, and only then sends
+ * the outgoing commands.
  *
- * <p>After a crash, any prefix of the events may be persisted and all outgoing messages may be lost. A repeated command must therefore produce only the missing events, and none once all are persisted. The commands from {@link #outstanding} are resent after recovery and then periodically.
+ * <p>After a crash, any prefix of the events may be persisted and all outgoing messages may be
+ * lost. A repeated command must therefore produce only the missing events, and none once all are
+ * persisted. The commands from {@link #outstanding} are resent after recovery and then
+ * periodically.
  */
 public interface Entity<C extends EntityCommand, E, S> {
-    /**
-     * Returns the entity's state before its first event.
-     */
+    /** Returns the entity's state before its first event. */
     S empty();
 
-/**
-     * Handles a command and returns the resulting events, outgoing commands and problems.
-     */
-    Decision<E> decide(S state, C command);
+    /** Handles a command and returns the resulting events, outgoing commands and problems. */
+    EntityDecision<E> decide(S state, C command);
 
     /**
-     * Returns the state after applying an event. Throws an exception if the event is invalid in the given state, which indicates a corrupt journal.
+     * Returns the state after applying an event. Throws an exception if the event is invalid in the
+     * given state, which indicates a corrupt journal.
      */
     S evolve(S state, E event);
 
@@ -37,32 +39,28 @@ public interface Entity<C extends EntityCommand, E, S> {
     }
 
     /**
-     * Returns the receipt to send to a reporting node after the events of its command are persisted, or null if the command has no receipt.
+     * Returns the receipt to send to a reporting node after the events of its command are
+     * persisted, or null if the command has no receipt.
      */
     default @Nullable Receipt receipt(S state, C command) {
         return null;
     }
 
-    /**
-     * Returns the latest version of each record that the entity has published.
-     */
-    default List<SignedRecord> standing(S state) {
+    /** Returns the latest version of each record that the entity has published. */
+    default List<SignedRecord> currentRecords(S state) {
         return List.of();
     }
 
-    /**
-     * Answers a read-only query from the entity's state.
-     */
-    default QueryResult query(S state, Query<?> query) {
+    /** Answers a read-only query from the entity's state. */
+    default QueryResult query(S state, EntityQuery<?> query) {
         if (query instanceof PublishedRecords.From from) {
-            return from.of(standing(state));
+            return from.of(currentRecords(state));
         }
-        throw new IllegalArgumentException("this kind of entity does not support the query " + query);
+        throw new IllegalArgumentException(
+                "this kind of entity does not support the query " + query);
     }
 
-    /**
-     * Returns the record that an event publishes, if any.
-     */
+    /** Returns the record that an event publishes, if any. */
     default Optional<SignedRecord> published(E event) {
         return Optional.empty();
     }

@@ -3,7 +3,8 @@
 package io.selvedge.actors.entity;
 
 /**
- * A command for one of the authority's entities. Each entity kind defines its commands in a sealed subinterface.
+ * A command for one of the authority's entities. Each entity kind defines its commands in a sealed
+ * subinterface.
  */
 public interface EntityCommand {
     EntityKind kind();

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/**
- * The logic of an entity, together with the class of the commands that it accepts.
- */
+/** The logic of an entity, together with the class of the commands that it accepts. */
 public record EntityDefinition<C extends EntityCommand, E, S>(
         Entity<C, E, S> entity, Class<C> commands) {}

@@ -3,12 +3,11 @@
 package io.selvedge.actors.entity;
 
 /**
- * The kinds of entities in the authority. Each kind is a separate entity type in Akka Cluster Sharding.
+ * The kinds of entities in the authority. Each kind is a separate entity type in Akka Cluster
+ * Sharding.
  */
 public enum EntityKind {
-    /**
-     * The Fabric entity. Journals and the audit API identify it by this name.
-     */
+    /** The Fabric entity. Journals and the audit API identify it by this name. */
     CLUSTER,
     NODE,
     TUNNEL,

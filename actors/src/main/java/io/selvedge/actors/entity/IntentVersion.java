@@ -3,7 +3,8 @@
 package io.selvedge.actors.entity;
 
 /**
- * The version of the intent that a command is based on. Entities ignore a command whose version is older than a version that they have already accepted.
+ * The version of the intent that a command is based on. Entities ignore a command whose version is
+ * older than a version that they have already accepted.
  *
  * @param epoch the authority's epoch, which is also the epoch of the resulting records
  * @param revision the revision number of the intent

@@ -9,26 +9,25 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * Splits collections that grow with the fabric into chunks that fit in a message between cloud nodes. Akka's Artery transport drops a message that exceeds its frame size, and the sender then never receives a reply.
+ * Splits collections that grow with the fabric into chunks that fit in a message between cloud
+ * nodes. Akka's Artery transport drops a message that exceeds its frame size, and the sender then
+ * never receives a reply.
  */
 public final class MessageChunks {
     /**
-     * The approximate maximum size of a chunk in bytes. It is less than half an Artery frame, because sizes are only estimated.
+     * The approximate maximum size of a chunk in bytes. It is less than half an Artery frame,
+     * because sizes are only estimated.
      */
-    public static final int SIZE = 24 * 1024;
+    public static final int MAX_BYTES = 24 * 1024;
 
-    /**
-     * The estimated overhead per item for field names and other framing, in bytes.
-     */
-    private static final int FIELDS = 48;
+    /** The estimated overhead per item for field names and other framing, in bytes. */
+    private static final int ITEM_OVERHEAD = 48;
 
     private MessageChunks() {}
 
-    /**
-     * Estimates the size in bytes of one message item that consists of the given strings.
-     */
+    /** Estimates the size in bytes of one message item that consists of the given strings. */
     public static int size(String... texts) {
-        int size = FIELDS;
+        int size = ITEM_OVERHEAD;
         for (var text : texts) {
             size += text.getBytes(StandardCharsets.UTF_8).length;
         }
@@ -36,33 +35,32 @@ public final class MessageChunks {
     }
 
     /**
-     * Splits the items into non-empty chunks, preserving their order. An item that exceeds the maximum size gets a chunk of its own.
+     * Splits the items into non-empty chunks, preserving their order. An item that exceeds the
+     * maximum size gets a chunk of its own.
      */
     public static <T> List<List<T>> of(Iterable<T> all, ToIntFunction<? super T> size, int max) {
-        var portions = new ArrayList<List<T>>();
-        int room = 0;
+        var chunks = new ArrayList<List<T>>();
+        int remaining = 0;
         for (var each : all) {
             int needed = size.applyAsInt(each);
-            if (portions.isEmpty() || needed > room) {
-                portions.add(new ArrayList<>());
-                room = max;
+            if (chunks.isEmpty() || needed > remaining) {
+                chunks.add(new ArrayList<>());
+                remaining = max;
             }
-            portions.getLast().add(each);
-            room -= needed;
+            chunks.getLast().add(each);
+            remaining -= needed;
         }
-        return portions;
+        return chunks;
     }
 
-    /**
-     * Returns the first chunk of the items, or an empty list if there are no items.
-     */
+    /** Returns the first chunk of the items, or an empty list if there are no items. */
     public static <T> List<T> first(Iterator<T> all, ToIntFunction<? super T> size, int max) {
         var first = new ArrayList<T>();
-        int room = max;
-        while (room > 0 && all.hasNext()) {
+        int remaining = max;
+        while (remaining > 0 && all.hasNext()) {
             var each = all.next();
-            room -= size.applyAsInt(each);
-            if (room >= 0 || first.isEmpty()) {
+            remaining -= size.applyAsInt(each);
+            if (remaining >= 0 || first.isEmpty()) {
                 first.add(each);
             }
         }

@@ -16,9 +16,10 @@ public record PublishedRecords(List<SignedRecord> records, int size) implements 
     }
 
     /**
-     * A query for the page of an entity's published records that starts at the given zero-based index.
+     * A query for the page of an entity's published records that starts at the given zero-based
+     * index.
      */
-    public record From(int first) implements Query<PublishedRecords> {
+    public record From(int first) implements EntityQuery<PublishedRecords> {
         @Override
         public Class<PublishedRecords> result() {
             return PublishedRecords.class;
@@ -27,7 +28,8 @@ public record PublishedRecords(List<SignedRecord> records, int size) implements 
         PublishedRecords of(List<SignedRecord> all) {
             var rest = all.subList(Math.min(first, all.size()), all.size());
             return new PublishedRecords(
-                    MessageChunks.first(rest.iterator(), SignedRecord::size, MessageChunks.SIZE),
+                    MessageChunks.first(
+                            rest.iterator(), SignedRecord::size, MessageChunks.MAX_BYTES),
                     all.size());
         }
     }

@@ -2,7 +2,5 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/**
- * An entity's reply to a {@link Query}.
- */
+/** An entity's reply to a {@link EntityQuery}. */
 public interface QueryResult {}

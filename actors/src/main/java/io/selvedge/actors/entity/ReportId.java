@@ -7,19 +7,19 @@ import java.util.Comparator;
 /**
  * Identifies a report among all reports of one node. Ids increase and are never reused.
  *
- * @param number the report's sequence number within the epoch, or the first number if the report covers a range
+ * @param number the report's sequence number within the epoch, or the first number if the report
+ *     covers a range
  */
 public record ReportId(long epoch, long number) implements Comparable<ReportId> {
     private static final Comparator<ReportId> ORDER =
             Comparator.comparingLong(ReportId::epoch).thenComparingLong(ReportId::number);
 
-    /**
-     * Parses the {@code epoch.number} format that {@link #toString} produces.
-     */
+    /** Parses the {@code epoch.number} format that {@link #toString} produces. */
     public static ReportId parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 0) {
-            throw new IllegalArgumentException("invalid report id '" + text + "': expected the format epoch.number");
+            throw new IllegalArgumentException(
+                    "invalid report id '" + text + "': expected the format epoch.number");
         }
         return new ReportId(
                 Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.Allocations;
+import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.allocation.LostAllocation;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.FallBehind;
 import io.selvedge.actors.command.FabricCommand.Found;
 import io.selvedge.actors.command.FabricCommand.Intend;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
 import io.selvedge.actors.fabric.FabricEvent.Created;
@@ -47,7 +47,9 @@ import java.util.TreeMap;
 import org.pcollections.PSortedMap;
 
 /**
- * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs and keys to nodes. It is the only allocator and runs as a single sharded instance, so concurrent claims never receive the same resource.
+ * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs
+ * and keys to nodes. It is the only allocator and runs as a single sharded instance, so concurrent
+ * claims never receive the same resource.
  */
 public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
     private final Signer signer;
@@ -62,15 +64,18 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     @Override
-    public Decision<FabricEvent> decide(FabricState state, FabricCommand command) {
+    public EntityDecision<FabricEvent> decide(FabricState state, FabricCommand command) {
         return switch (command) {
-            case Intend intend -> new IntentIntake(signer, intend).decide(state);
+            case Intend intend -> new IntentApplier(signer, intend).decide(state);
             case Allocate allocate ->
                     state instanceof Founded founded
-                            ? new Allocator(founded, allocate).decide()
-                            : Decision.refused(("cannot allocate addresses for uid %s: the fabric has" + " not been created yet").formatted(allocate.uid()));
-            case Found found -> found(state, found);
-            case FallBehind behind -> fallBehind(state, behind);
+                            ? new NodeAllocator(founded, allocate).decide()
+                            : EntityDecision.rejected(
+                                    ("cannot allocate addresses for uid %s: the fabric has"
+                                                    + " not been created yet")
+                                            .formatted(allocate.uid()));
+            case Found recovered -> recoverRecords(state, recovered);
+            case FallBehind stale -> recoverEntity(state, stale);
         };
     }
 
@@ -80,16 +85,17 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
             case Unborn _ when event instanceof Created(var cluster, var epoch, var prefix) ->
                     new Founded(
                             cluster,
-                            new Allocations(prefix),
+                            new AllocationTable(prefix),
                             PublicationState.EMPTY.inEpoch(epoch));
             case Unborn _ ->
-                    throw new IllegalArgumentException("corrupt journal: event precedes the creation of the fabric: " + event);
+                    throw new IllegalArgumentException(
+                            "corrupt journal: event precedes the creation of the fabric: " + event);
             case Founded founded -> evolve(founded, event);
         };
     }
 
     @Override
-    public List<SignedRecord> standing(FabricState state) {
+    public List<SignedRecord> currentRecords(FabricState state) {
         return state instanceof Founded founded
                 ? List.copyOf(founded.published().all())
                 : List.of();
@@ -103,12 +109,12 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     @Override
-    public QueryResult query(FabricState state, Query<?> query) {
+    public QueryResult query(FabricState state, EntityQuery<?> query) {
         return switch (query) {
-            case NodeDirectory.Behind behind ->
+            case NodeDirectory.PageQuery page ->
                     state instanceof Founded founded
-                            ? behind.of(founded, MessageChunks.SIZE)
-                            : NodeDirectory.UNBORN;
+                            ? page.of(founded, MessageChunks.MAX_BYTES)
+                            : NodeDirectory.EMPTY;
             case KeyHolders.Of of ->
                     state instanceof Founded founded
                             ? of.in(founded)
@@ -118,142 +124,153 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private static Founded evolve(Founded state, FabricEvent event) {
-        var holdings = state.holdings();
+        var allocations = state.holdings();
         return switch (event) {
-            case Created _ -> throw new IllegalArgumentException("corrupt journal: the fabric is created twice: " + event);
+            case Created _ ->
+                    throw new IllegalArgumentException(
+                            "corrupt journal: the fabric is created twice: " + event);
             case Intended(var revision, var digest, var fabric) ->
-                    state.intended(revision, digest, fabric);
-            case IntendedInPart(var revision) -> state.intended(revision, "", state.intent());
+                    state.withIntent(revision, digest, fabric);
+            case IntendedInPart(var revision) -> state.withIntent(revision, "", state.intent());
             case NodeAdmitted(var name, var uid, var revision) ->
                     state.with(name, new Member(uid, true, revision));
-            case NodeDismissed(var name) -> dismissed(state, name);
+            case NodeDismissed(var name) -> withNodeRemoved(state, name);
             case Named(var entity) -> state.with(entity);
             case AddressGiven(var uid, var address) ->
-                    state.with(holdings.withAddress(uid, address));
+                    state.with(allocations.withAddress(uid, address));
             case PodsGiven(var uid, var pods) ->
-                    state.with(holdings.withPods(uid, List.of(pods), true));
-            case PodsClaimed(var uid, var mandate, var pods) ->
-                    state.with(holdings.claimed(uid, mandate, pods));
-            case KeysClaimed(var uid, var keys) -> state.with(holdings.withKeys(uid, keys));
-            case KeySpent(var key) -> state.with(holdings.withSpent(key));
+                    state.with(allocations.withPods(uid, List.of(pods), true));
+            case PodsClaimed(var uid, var version, var pods) ->
+                    state.with(allocations.withClaims(uid, version, pods));
+            case KeysClaimed(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
+            case KeySpent(var key) -> state.with(allocations.withRevokedKey(key));
             case EpochBegun(var epoch) -> state.with(state.published().inEpoch(epoch));
             case Recovered(var record) -> state.with(state.published().recovered(record));
             case Published(var record) -> state.with(state.published().with(record));
         };
     }
 
-    private static Founded dismissed(Founded state, String name) {
+    private static Founded withNodeRemoved(Founded state, String name) {
         var member = state.members().get(name);
         if (member == null) {
-            throw new IllegalArgumentException("corrupt journal: removal of a node that was never added: " + name);
+            throw new IllegalArgumentException(
+                    "corrupt journal: removal of a node that was never added: " + name);
         }
         return state.with(name, new Member(member.uid(), false, member.revision()))
                 .with(state.holdings().withoutClaims(member.uid()));
     }
 
     /**
-     * Recovers the Fabric entity's records that were found in the fabric. If the journal was lost, the fabric is recreated from its published settings. If the journal was restored from a backup, only the missing records are added.
+     * Recovers the Fabric entity's records that were found in the fabric. If the journal was lost,
+     * the fabric is recreated from its published settings. If the journal was restored from a
+     * backup, only the missing records are added.
      */
-    private Decision<FabricEvent> found(FabricState state, Found found) {
-        var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        for (var record : found.records()) {
-            record.statement()
+    private EntityDecision<FabricEvent> recoverRecords(FabricState state, Found command) {
+        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+        for (var record : command.records()) {
+            record.decode()
                     .filter(_ -> record.header().writer().equals(signer.key()))
-                    .ifPresent(said -> recover(step, record, said));
+                    .ifPresent(decoded -> recover(builder, record, decoded));
         }
-        if (step.state() instanceof Founded founded && founded.published().isBehind()) {
-            step.happen(new EpochBegun(founded.published().found() + 1));
+        if (builder.state() instanceof Founded founded && founded.published().isStale()) {
+            builder.emit(new EpochBegun(founded.published().found() + 1));
         }
-        return FabricPublisher.standingSettings(signer, step).decision();
+        return FabricPublisher.republishSettings(signer, builder).build();
     }
 
     private static void recover(
-            DecisionBuilder<FabricEvent, FabricState> step,
+            DecisionBuilder<FabricEvent, FabricState> builder,
             SignedRecord record,
-            DecodedRecord said) {
-        if (step.state() instanceof Unborn && said.payload() instanceof FabricSettings lost) {
+            DecodedRecord decoded) {
+        if (builder.state() instanceof Unborn && decoded.payload() instanceof FabricSettings lost) {
             long epoch = record.version().epoch() + 1;
-            step.happen(new Created(lost.cluster(), epoch, lost.fabricCidr()));
+            builder.emit(new Created(lost.cluster(), epoch, lost.fabricCidr()));
         }
-        if (!(step.state() instanceof Founded founded)) {
+        if (!(builder.state() instanceof Founded founded)) {
             return;
         }
-        if (said.payload() instanceof Revocation(var key, _, var holder)) {
+        if (decoded.payload() instanceof Revocation(var key, _, var holder)) {
             if (!founded.holdings().recordKeys().containsKey(key)) {
-                step.happen(new KeySpent(key));
+                builder.emit(new KeySpent(key));
             }
             if (holder != null) {
-                takeBack(step, founded.holdings(), holder.node().uid(), holder.fabricAddress());
+                restoreAllocation(
+                        builder, founded.holdings(), holder.node().uid(), holder.fabricAddress());
             }
         } else if (founded.published().lacks(record)) {
-            step.happen(new Recovered(record));
+            builder.emit(new Recovered(record));
         }
     }
 
-    private Decision<FabricEvent> fallBehind(FabricState state, FallBehind behind) {
-        var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    private EntityDecision<FabricEvent> recoverEntity(FabricState state, FallBehind command) {
+        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (!(state instanceof Founded founded)) {
-            return Decision.refused(
-                    ("cannot recover the records of %s yet: the fabric's own records" + " have not been recovered")
-                            .formatted(behind.entity()));
+            return EntityDecision.rejected(
+                    ("cannot recover the records of %s yet: the fabric's own records"
+                                    + " have not been recovered")
+                            .formatted(command.entity()));
         }
-        var entity = behind.entity();
+        var entity = command.entity();
         boolean isNamed =
                 entity.kind() == EntityKind.COMMUNITY || entity.kind() == EntityKind.SERVICE;
         if (isNamed && !founded.named().containsKey(entity.toString())) {
-            step.happen(new Named(entity));
+            builder.emit(new Named(entity));
         }
-        if (behind.lost() != null) {
-            takeBack(step, founded, behind.lost());
+        if (command.lost() != null) {
+            restoreAllocation(builder, founded, command.lost());
         }
-        if (behind.version().epoch() >= founded.published().epoch()) {
-            step.happen(new EpochBegun(behind.version().epoch() + 1));
+        if (command.version().epoch() >= founded.published().epoch()) {
+            builder.emit(new EpochBegun(command.version().epoch() + 1));
         }
-        return FabricPublisher.standingSettings(signer, step).decision();
+        return FabricPublisher.republishSettings(signer, builder).build();
     }
 
     /**
-     * Restores a node's membership, addresses and keys from its recovered grant, except for any part that conflicts with the current state.
+     * Restores a node's membership, addresses and keys from its recovered grant, except for any
+     * part that conflicts with the current state.
      */
-    private static void takeBack(
-            DecisionBuilder<FabricEvent, FabricState> step, Founded founded, LostAllocation lost) {
-        var holdings = founded.holdings();
+    private static void restoreAllocation(
+            DecisionBuilder<FabricEvent, FabricState> builder,
+            Founded founded,
+            LostAllocation lost) {
+        var allocations = founded.holdings();
         String uid = lost.uid();
-        if (!founded.members().containsKey(lost.name()) && !isUidOf(founded.members(), uid)) {
-            step.happen(new NodeAdmitted(lost.name(), uid, founded.revision()));
+        if (!founded.members().containsKey(lost.name()) && !hasUid(founded.members(), uid)) {
+            builder.emit(new NodeAdmitted(lost.name(), uid, founded.revision()));
         }
-        takeBack(step, holdings, uid, lost.had().fabricAddress());
-        for (var pods : Allocations.widest(lost.had().podCidrs())) {
-            if (holdings.sharers(pods).isEmpty() && isOfPool(founded, pods)) {
-                step.happen(new PodsGiven(uid, pods));
+        restoreAllocation(builder, allocations, uid, lost.had().fabricAddress());
+        for (var pods : AllocationTable.outermost(lost.had().podCidrs())) {
+            if (allocations.overlappingPods(pods).isEmpty() && isInPool(founded, pods)) {
+                builder.emit(new PodsGiven(uid, pods));
             }
         }
-        if (!holdings.recordKeys().containsKey(lost.keys().recordKey())
-                && !holdings.ikeKeys().containsKey(lost.keys().ikeKey())) {
-            step.happen(new KeysClaimed(uid, lost.keys()));
+        if (!allocations.recordKeys().containsKey(lost.keys().recordKey())
+                && !allocations.ikeKeys().containsKey(lost.keys().ikeKey())) {
+            builder.emit(new KeysClaimed(uid, lost.keys()));
         }
     }
 
-    private static void takeBack(
-            DecisionBuilder<FabricEvent, FabricState> step,
-            Allocations holdings,
+    private static void restoreAllocation(
+            DecisionBuilder<FabricEvent, FabricState> builder,
+            AllocationTable allocations,
             String uid,
             IpAddress address) {
-        if (!holdings.addresses().containsKey(uid)
-                && !holdings.given().containsKey(address)
-                && holdings.fabricCidr().contains(address)) {
-            step.happen(new AddressGiven(uid, address));
+        if (!allocations.addresses().containsKey(uid)
+                && !allocations.given().containsKey(address)
+                && allocations.fabricCidr().contains(address)) {
+            builder.emit(new AddressGiven(uid, address));
         }
     }
 
-    static boolean isUidOf(PSortedMap<String, Member> members, String uid) {
+    static boolean hasUid(PSortedMap<String, Member> members, String uid) {
         return members.values().stream().anyMatch(member -> member.uid().equals(uid));
     }
 
     /**
-     * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal was lost, every CIDR is assumed to be from a pool.
+     * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal
+     * was lost, every CIDR is assumed to be from a pool.
      */
-    private static boolean isOfPool(Founded founded, Cidr pods) {
+    private static boolean isInPool(Founded founded, Cidr pods) {
         var intent = founded.intent();
         return intent == null
                 || intent.podPools().stream().anyMatch(pool -> pool.cidr().contains(pods));

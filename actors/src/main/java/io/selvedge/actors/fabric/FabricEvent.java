@@ -17,7 +17,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A journaled event of the Fabric entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ * A journaled event of the Fabric entity. Class and field names are stored in the journal, so
+ * subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
@@ -37,34 +38,31 @@ import java.util.TreeSet;
     @JsonSubTypes.Type(name = "published", value = FabricEvent.Published.class)
 })
 public sealed interface FabricEvent {
-    /**
-     * The fabric was created, and the CIDR for its fabric addresses was chosen.
-     */
+    /** The fabric was created, and the CIDR for its fabric addresses was chosen. */
     record Created(String cluster, long epoch, Cidr fabricCidr) implements FabricEvent {}
 
-    /**
-     * A complete intent was accepted and is now the current intent.
-     */
+    /** A complete intent was accepted and is now the current intent. */
     record Intended(long revision, String digest, FabricIntent fabric) implements FabricEvent {}
 
     /**
-     * One chunk of a large membership change was accepted. The fabric has no current intent until the final chunk is accepted.
+     * One chunk of a large membership change was accepted. The fabric has no current intent until
+     * the final chunk is accepted.
      */
     record IntendedInPart(long revision) implements FabricEvent {}
 
     /**
-     * A node was added to the fabric. The node's name remains bound to this uid, even if the node is removed and added again.
+     * A node was added to the fabric. The node's name remains bound to this uid, even if the node
+     * is removed and added again.
      */
     record NodeAdmitted(String name, String uid, long revision) implements FabricEvent {}
 
     /**
-     * A node was removed from the fabric. The pod CIDRs from its manifest are released, but its fabric address and its pod CIDRs from pools remain reserved.
+     * A node was removed from the fabric. The pod CIDRs from its manifest are released, but its
+     * fabric address and its pod CIDRs from pools remain reserved.
      */
     record NodeDismissed(String name) implements FabricEvent {}
 
-    /**
-     * A Community or service was seen for the first time and added to the directory.
-     */
+    /** A Community or service was seen for the first time and added to the directory. */
     record Named(EntityId entity) implements FabricEvent {}
 
     /**
@@ -73,12 +71,14 @@ public sealed interface FabricEvent {
     record AddressGiven(String uid, IpAddress address) implements FabricEvent {}
 
     /**
-     * A pod CIDR was allocated to a node from a pod pool. The CIDR is never reassigned to another node.
+     * A pod CIDR was allocated to a node from a pod pool. The CIDR is never reassigned to another
+     * node.
      */
     record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
 
     /**
-     * A node claimed the pod CIDRs in its manifest, which replace the pod CIDRs that it claimed before.
+     * A node claimed the pod CIDRs in its manifest, which replace the pod CIDRs that it claimed
+     * before.
      */
     record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
@@ -87,28 +87,21 @@ public sealed interface FabricEvent {
         }
     }
 
-    /**
-     * Public keys were permanently assigned to a node.
-     */
+    /** Public keys were permanently assigned to a node. */
     record KeysClaimed(String uid, NodeKeys keys) implements FabricEvent {}
 
-    /**
-     * A revoked key whose node is unknown was blocked, so that no node can register it again.
-     */
+    /** A revoked key whose node is unknown was blocked, so that no node can register it again. */
     record KeySpent(RecordKey key) implements FabricEvent {}
 
     /**
-     * The authority started a new epoch. Records published from now on have higher versions than all earlier records.
+     * The authority started a new epoch. Records published from now on have higher versions than
+     * all earlier records.
      */
     record EpochBegun(long epoch) implements FabricEvent {}
 
-    /**
-     * A record that was missing from a restored journal was recovered from the fabric.
-     */
+    /** A record that was missing from a restored journal was recovered from the fabric. */
     record Recovered(SignedRecord record) implements FabricEvent {}
 
-/**
-     * The Fabric entity signed and published a record.
-     */
+    /** The Fabric entity signed and published a record. */
     record Published(SignedRecord record) implements FabricEvent {}
 }

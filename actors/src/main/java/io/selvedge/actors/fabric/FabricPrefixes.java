@@ -8,18 +8,17 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * The candidate ranges for a fabric's addresses: every /16 prefix of 100.64.0.0/10 (RFC 6598).
- */
+/** The candidate ranges for a fabric's addresses: every /16 prefix of 100.64.0.0/10 (RFC 6598). */
 public final class FabricPrefixes {
     private static final int LENGTH = 16;
-    private static final int FIRST_SECOND_BYTE = 64;
+    private static final int SECOND_OCTET_START = 64;
     private static final int COUNT = 64;
 
     private FabricPrefixes() {}
 
     /**
-     * Returns the candidate prefixes that overlap any of the given routes. Default routes are ignored.
+     * Returns the candidate prefixes that overlap any of the given routes. Default routes are
+     * ignored.
      */
     public static SortedSet<Cidr> taken(Collection<Cidr> routes) {
         var taken = all();
@@ -31,7 +30,7 @@ public final class FabricPrefixes {
     static SortedSet<Cidr> all() {
         var all = new TreeSet<Cidr>();
         for (int i = 0; i < COUNT; i++) {
-            var base = IpAddress.of(new byte[] {100, (byte) (FIRST_SECOND_BYTE + i), 0, 0});
+            var base = IpAddress.of(new byte[] {100, (byte) (SECOND_OCTET_START + i), 0, 0});
             all.add(new Cidr(base, LENGTH));
         }
         return all;

@@ -5,7 +5,7 @@ package io.selvedge.actors.fabric;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricState.Founded;
-import io.selvedge.actors.publication.Publication;
+import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ConnectorPorts;
@@ -23,7 +23,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the records of the Fabric entity: the fabric settings and the roster (list of live records) of the fabric scope.
+ * Publishes the records of the Fabric entity: the fabric settings and the roster (list of live
+ * records) of the fabric scope.
  */
 final class FabricPublisher {
     static final int MTU = 1400;
@@ -31,37 +32,41 @@ final class FabricPublisher {
     private FabricPublisher() {}
 
     /**
-     * Republishes the fabric settings if they have been published before. The first settings are published only with the first complete intent.
+     * Republishes the fabric settings if they have been published before. The first settings are
+     * published only with the first complete intent.
      */
-    static DecisionBuilder<FabricEvent, FabricState> standingSettings(
-            Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
-        return step.state() instanceof Founded founded && standing(founded) != null
-                ? settings(signer, step)
-                : step;
+    static DecisionBuilder<FabricEvent, FabricState> republishSettings(
+            Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
+        return builder.state() instanceof Founded founded && publishedSettings(founded) != null
+                ? settings(signer, builder)
+                : builder;
     }
 
     /**
-     * Publishes the fabric settings and the roster if they have changed or belong to an earlier epoch.
+     * Publishes the fabric settings and the roster if they have changed or belong to an earlier
+     * epoch.
      */
     static DecisionBuilder<FabricEvent, FabricState> settings(
-            Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
-        if (!(step.state() instanceof Founded state) || state.intent() == null) {
-            return step;
+            Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
+        if (!(builder.state() instanceof Founded state) || state.intent() == null) {
+            return builder;
         }
         var subject = subject(state);
-        var edition =
-                new Publication(state.published(), signer, state.cluster(), new Scope.Fabric());
-        edition.publish(subject, settings(state, state.intent()));
-        edition.records().forEach(record -> step.happen(new Published(record)));
-        edition.problems().forEach(step::warn);
-        return step;
+        var publication =
+                new PublicationBuilder(
+                        state.published(), signer, state.cluster(), new Scope.Fabric());
+        publication.publish(subject, settings(state, state.intent()));
+        publication.records().forEach(record -> builder.emit(new Published(record)));
+        publication.problems().forEach(builder::warn);
+        return builder;
     }
 
     /**
-     * Returns the fabric settings to publish. While an intent is only partly applied, the previously published settings are returned.
+     * Returns the fabric settings to publish. While an intent is only partly applied, the
+     * previously published settings are returned.
      */
     private static FabricSettings settings(Founded state, FabricIntent intent) {
-        var known = standing(state);
+        var known = publishedSettings(state);
         if (known != null && state.digest().isEmpty()) {
             return known;
         }
@@ -74,7 +79,7 @@ final class FabricPublisher {
                 MTU,
                 Bytes.EMPTY,
                 Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE),
-                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.USUAL));
+                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.DEFAULT));
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(
@@ -90,7 +95,7 @@ final class FabricPublisher {
         return connectors;
     }
 
-    private static @Nullable FabricSettings standing(Founded state) {
+    private static @Nullable FabricSettings publishedSettings(Founded state) {
         return state.published().payload(RecordType.FABRIC_SETTINGS, subject(state))
                         instanceof FabricSettings known
                 ? known

@@ -5,7 +5,7 @@ package io.selvedge.actors.fabric;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.allocation.Allocations;
+import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Intent.FabricIntent;
@@ -14,7 +14,8 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * The immutable state of the Fabric entity. It uses persistent collections, so updates are cheap even for a large fabric. Class and field names are stored in snapshots.
+ * The immutable state of the Fabric entity. It uses persistent collections, so updates are cheap
+ * even for a large fabric. Class and field names are stored in snapshots.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
@@ -22,9 +23,7 @@ import org.pcollections.TreePMap;
     @JsonSubTypes.Type(name = "founded", value = FabricState.Founded.class)
 })
 public sealed interface FabricState {
-    /**
-     * The state of the Fabric entity before the first intent has created the fabric.
-     */
+    /** The state of the Fabric entity before the first intent has created the fabric. */
     record Unborn() implements FabricState {}
 
     /**
@@ -43,16 +42,16 @@ public sealed interface FabricState {
             @Nullable FabricIntent intent,
             PSortedMap<String, Member> members,
             PSortedMap<String, EntityId> named,
-            Allocations holdings,
+            AllocationTable holdings,
             @JsonProperty("stand") PublicationState published)
             implements FabricState {
-        Founded(String cluster, Allocations holdings, PublicationState published) {
+        Founded(String cluster, AllocationTable holdings, PublicationState published) {
             this(cluster, 0, "", null, TreePMap.empty(), TreePMap.empty(), holdings, published);
         }
 
-        Founded intended(long next, String digestOfIt, @Nullable FabricIntent fabric) {
+        Founded withIntent(long next, String nextDigest, @Nullable FabricIntent fabric) {
             return new Founded(
-                    cluster, next, digestOfIt, fabric, members, named, holdings, published);
+                    cluster, next, nextDigest, fabric, members, named, holdings, published);
         }
 
         Founded with(String name, Member member) {
@@ -73,7 +72,7 @@ public sealed interface FabricState {
                     cluster, revision, digest, intent, members, more, holdings, published);
         }
 
-        Founded with(Allocations changed) {
+        Founded with(AllocationTable changed) {
             return new Founded(
                     cluster, revision, digest, intent, members, named, changed, published);
         }

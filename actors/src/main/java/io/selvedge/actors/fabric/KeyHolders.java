@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.Allocations;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.model.RecordKey;
@@ -14,17 +14,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known node are omitted.
+ * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known
+ * node are omitted.
  */
 public record KeyHolders(SortedMap<RecordKey, String> uids) implements QueryResult {
     public KeyHolders {
         uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
     }
 
-    /**
-     * A query for the nodes that own the given record keys.
-     */
-    public record Of(SortedSet<RecordKey> keys) implements Query<KeyHolders> {
+    /** A query for the nodes that own the given record keys. */
+    public record Of(SortedSet<RecordKey> keys) implements EntityQuery<KeyHolders> {
         public Of {
             keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
         }
@@ -37,8 +36,8 @@ public record KeyHolders(SortedMap<RecordKey, String> uids) implements QueryResu
         KeyHolders in(Founded state) {
             var uids = new TreeMap<RecordKey, String>();
             for (var key : keys) {
-                var uid = state.holdings().recordKeys().getOrDefault(key, Allocations.NOBODY);
-                if (!uid.equals(Allocations.NOBODY)) {
+                var uid = state.holdings().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
+                if (!uid.equals(AllocationTable.NO_OWNER)) {
                     uids.put(key, uid);
                 }
             }

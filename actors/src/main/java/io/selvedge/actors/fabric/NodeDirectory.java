@@ -4,9 +4,9 @@ package io.selvedge.actors.fabric;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.fabric.FabricState.Member;
@@ -16,11 +16,14 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * A snapshot of the Fabric entity's directory: the uid of each node, the known Communities and services, and the current intent version. Senders need the directory to address the other entities.
+ * A snapshot of the Fabric entity's directory: the uid of each node, the known Communities and
+ * services, and the current intent version. Senders need the directory to address the other
+ * entities.
  *
  * <p>The directory is read page by page. Each page is an incomplete instance of this record.
  *
- * @param mandate the current intent version, or {@link IntentVersion#NONE} if the fabric has not been created
+ * @param mandate the current intent version, or {@link IntentVersion#NONE} if the fabric has not
+ *     been created
  * @param digest the digest of the current intent; empty while an intent is only partly applied
  * @param size the total number of nodes, Communities and services on all pages
  * @param members all nodes by name, including removed nodes
@@ -34,17 +37,16 @@ public record NodeDirectory(
         PSortedMap<String, Member> members,
         PSortedMap<String, EntityId> named)
         implements QueryResult {
-    /**
-     * The empty directory of a fabric that has not been created.
-     */
-    public static final NodeDirectory UNBORN =
+    /** The empty directory of a fabric that has not been created. */
+    public static final NodeDirectory EMPTY =
             new NodeDirectory("", IntentVersion.NONE, "", 0, TreePMap.empty(), TreePMap.empty());
 
     /**
-     * A query for the directory page that starts after the given node name and the given key of {@link NodeDirectory#named}.
+     * A query for the directory page that starts after the given node name and the given key of
+     * {@link NodeDirectory#named}.
      */
-    public record Behind(String node, String entity) implements Query<NodeDirectory> {
-        public static final Behind NOBODY = new Behind("", "");
+    public record PageQuery(String node, String entity) implements EntityQuery<NodeDirectory> {
+        public static final PageQuery FIRST = new PageQuery("", "");
 
         @Override
         public Class<NodeDirectory> result() {
@@ -58,7 +60,7 @@ public record NodeDirectory(
                             state.named().tailMap(entity, false).entrySet().stream());
             PSortedMap<String, Member> members = TreePMap.empty();
             PSortedMap<String, EntityId> named = TreePMap.empty();
-            for (var each : MessageChunks.first(rest.iterator(), Behind::size, max)) {
+            for (var each : MessageChunks.first(rest.iterator(), PageQuery::size, max)) {
                 if (each.getValue() instanceof Member member) {
                     members = members.plus(each.getKey(), member);
                 } else if (each.getValue() instanceof EntityId id) {
@@ -82,31 +84,28 @@ public record NodeDirectory(
     }
 
     @JsonIgnore
-    public boolean isWhole() {
+    public boolean isComplete() {
         return members.size() + named.size() == size;
     }
 
     /**
-     * Returns whether two pages or directories have the same cluster, version, digest and size, which indicates that the directory has not changed.
+     * Returns whether two pages or directories have the same cluster, version, digest and size,
+     * which indicates that the directory has not changed.
      */
-    public boolean agreesWith(NodeDirectory other) {
+    public boolean sameVersionAs(NodeDirectory other) {
         return mandate.equals(other.mandate)
                 && digest.equals(other.digest)
                 && size == other.size
                 && cluster.equals(other.cluster);
     }
 
-    /**
-     * Returns the query for the next page of the directory.
-     */
-    public Behind next() {
-        return new Behind(
+    /** Returns the query for the next page of the directory. */
+    public PageQuery next() {
+        return new PageQuery(
                 members.isEmpty() ? "" : members.lastKey(), named.isEmpty() ? "" : named.lastKey());
     }
 
-    /**
-     * Returns this directory merged with the page that was requested with {@link #next}.
-     */
+    /** Returns this directory merged with the page that was requested with {@link #next}. */
     public NodeDirectory with(NodeDirectory page) {
         return new NodeDirectory(
                 cluster,

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.node;
 
-import io.selvedge.actors.allocation.Allocation;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.node.NodeState.Wanted;
-import io.selvedge.actors.publication.Publication;
+import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -21,7 +21,8 @@ import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Signer;
 
 /**
- * Publishes the records of a Node entity: the node's grant, the roster (list of live records) of its scope, and the revocations of its keys.
+ * Publishes the records of a Node entity: the node's grant, the roster (list of live records) of
+ * its scope, and the revocations of its keys.
  */
 final class GrantPublisher {
     private final Subject node;
@@ -32,91 +33,100 @@ final class GrantPublisher {
         this.signer = signer;
     }
 
-    void publish(DecisionBuilder<NodeEvent, NodeState> step) {
-        var state = step.state();
+    void publish(DecisionBuilder<NodeEvent, NodeState> builder) {
+        var state = builder.state();
         var published = state.past().published();
-        var edition = new Publication(published, signer, node.cluster(), new Scope.OfNode(node));
+        var publication =
+                new PublicationBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
         switch (state) {
             case Unknown _ -> {
                 return;
             }
-            case Wanted wanted -> grant(wanted, edition, step);
+            case Wanted declared -> grant(declared, publication, builder);
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
                     var holder = new Revocation.Holder(node, last.fabricAddress());
-                    edition.revoke(Revocation.ofNode(last.recordKey(), last.name(), holder));
+                    publication.revoke(Revocation.ofNode(last.recordKey(), last.name(), holder));
                 }
             }
         }
-        edition.records().forEach(record -> step.happen(new NodeEvent.Published(record)));
-        edition.problems().forEach(step::warn);
+        publication.records().forEach(record -> builder.emit(new NodeEvent.Published(record)));
+        publication.problems().forEach(builder::warn);
     }
 
     private void grant(
-            Wanted wanted, Publication edition, DecisionBuilder<NodeEvent, NodeState> step) {
-        String name = wanted.spec().node().name();
-        var registered = NodeClaims.keys(wanted);
+            Wanted declared,
+            PublicationBuilder publication,
+            DecisionBuilder<NodeEvent, NodeState> builder) {
+        String name = declared.spec().node().name();
+        var registered = NodeClaims.keys(declared);
         if (registered == null) {
-            step.warn(
-                    ("node %s has no registered keys yet; run 'selvedge invite %s'" + " to let its host join")
+            builder.warn(
+                    ("node %s has no registered keys yet; run 'selvedge invite %s'"
+                                    + " to let its host join")
                             .formatted(name, name));
             return;
         }
-        if (NodeClaims.isRevoked(wanted, registered)) {
-            step.warn(
-                    ("node %s is registered with a revoked record key; register new" + " keys for it")
+        if (NodeClaims.isRevoked(declared, registered)) {
+            builder.warn(
+                    ("node %s is registered with a revoked record key; register new"
+                                    + " keys for it")
                             .formatted(name));
-            keep(wanted, edition);
+            retainGrant(declared, publication);
             return;
         }
-        if (wanted.spec().node().ofCalico()) {
+        if (declared.spec().node().usesUndeclaredCalico()) {
             // The node's plan would create a bridge on addresses that running Calico pods use.
-            step.warn(
-                    ("node %s cannot get a new grant because Calico manages its" + " pods; set spec.cloudCNI: calico in the Fabric")
+            builder.warn(
+                    ("node %s cannot get a new grant because Calico manages its"
+                                    + " pods; set spec.cloudCNI: calico in the Fabric")
                             .formatted(name));
-            keep(wanted, edition);
+            retainGrant(declared, publication);
             return;
         }
-        var claim = wanted.past().claim();
-        var allocation = wanted.past().allocation();
+        var claim = declared.past().claim();
+        var allocation = declared.past().allocation();
         var keys = claim == null ? null : claim.keys();
-        if (allocation == null || keys == null || NodeClaims.isDue(wanted)) {
-            keep(wanted, edition);
+        if (allocation == null || keys == null || NodeClaims.isPending(declared)) {
+            retainGrant(declared, publication);
         } else {
-            edition.publish(
-                    node, grant(wanted.spec(), allocation, keys, possession(wanted, keys, step)));
+            publication.publish(
+                    node,
+                    grant(declared.spec(), allocation, keys, possession(declared, keys, builder)));
         }
     }
 
     /**
-     * Retains the node's existing grant, unless the grant has been deleted or its record key has been revoked.
+     * Retains the node's existing grant, unless the grant has been deleted or its record key has
+     * been revoked.
      */
-    private void keep(Wanted wanted, Publication edition) {
-        var published = wanted.past().published();
+    private void retainGrant(Wanted declared, PublicationBuilder publication) {
+        var published = declared.past().published();
         var record = published.record(RecordType.NODE_GRANT, node);
         if (record != null
-                && published.lives(record)
+                && published.isLive(record)
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last
-                && !NodeClaims.isRevoked(wanted, new NodeKeys(last.recordKey(), last.ikeKey()))) {
-            edition.publish(node, last);
+                && !NodeClaims.isRevoked(declared, new NodeKeys(last.recordKey(), last.ikeKey()))) {
+            publication.publish(node, last);
         }
     }
 
     /**
-     * Returns the proof of possession to include in the grant. A proof that was made for another authority is omitted, because nodes would reject the grant.
+     * Returns the proof of possession to include in the grant. A proof that was made for another
+     * authority is omitted, because nodes would reject the grant.
      */
     private Bytes possession(
-            Wanted wanted, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> step) {
+            Wanted declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {
         var proof = keys.possession();
-        var granted = wanted.past().published().payload(RecordType.NODE_GRANT, node);
-        boolean isStanding =
+        var granted = declared.past().published().payload(RecordType.NODE_GRANT, node);
+        boolean isPublished =
                 granted instanceof NodeGrant last
                         && last.possession().equals(proof)
                         && last.recordKey().equals(keys.recordKey())
                         && last.ikeKey().equals(keys.ikeKey());
         if (proof.size() == 0
-                || isStanding
-                || ProofOfPossession.holds(
+                || isPublished
+                || ProofOfPossession.verify(
                         signer.key(),
                         keys.recordKey(),
                         keys.ikeKey(),
@@ -124,14 +134,15 @@ final class GrantPublisher {
                         new RecordVerifier())) {
             return proof;
         }
-        step.warn(
-                ("node %s has a proof of key possession for a different authority," + " so its grant omits the proof; register its keys again")
-                        .formatted(wanted.spec().node().name()));
+        builder.warn(
+                ("node %s has a proof of key possession for a different authority,"
+                                + " so its grant omits the proof; register its keys again")
+                        .formatted(declared.spec().node().name()));
         return Bytes.EMPTY;
     }
 
     private static NodeGrant grant(
-            NodeSpec spec, Allocation allocation, NodeKeys keys, Bytes possession) {
+            NodeSpec spec, NodeAllocation allocation, NodeKeys keys, Bytes possession) {
         var node = spec.node();
         return new NodeGrant(
                 node.name(),

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.node;
 
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
 import io.selvedge.actors.allocation.LostAllocation;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeState.Wanted;
-import io.selvedge.actors.publication.Recovery;
+import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordType;
@@ -22,92 +22,93 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the requests that a Node entity sends to the Fabric entity, and determines whether they are still unanswered.
+ * Computes the requests that a Node entity sends to the Fabric entity, and determines whether they
+ * are still unanswered.
  */
 final class NodeClaims {
     private NodeClaims() {}
 
     /**
-     * Returns the allocation claim for the node's desired state. Returns null, which leaves the allocation unchanged, if the node is not declared, if its keys are revoked, or if Calico took over its pods after its grant was published.
+     * Returns the allocation claim for the node's desired state. Returns null, which leaves the
+     * allocation unchanged, if the node is not declared, if its keys are revoked, or if Calico took
+     * over its pods after its grant was published.
      */
     static @Nullable AllocationClaim claim(NodeState state) {
-        if (!(state instanceof Wanted wanted)) {
+        if (!(state instanceof Wanted declared)) {
             return null;
         }
-        var spec = wanted.spec();
-        var keys = keys(wanted);
+        var spec = declared.spec();
+        var keys = keys(declared);
         if (keys != null && isRevoked(state, keys)) {
             return null;
         }
         var node = spec.node();
-        if (node.ofCalico() && grant(wanted) != null) {
+        if (node.usesUndeclaredCalico() && grant(declared) != null) {
             return null; // The node retains the allocation in its existing grant.
         }
         return new AllocationClaim(
                 node.name(),
                 spec.admitted(),
                 spec.isEdge(),
-                node.ofCalico() ? node.blocks() : node.podCidrs(),
+                node.usesUndeclaredCalico() ? node.blocks() : node.podCidrs(),
                 keys);
     }
 
-    /**
-     * Returns the node's registered keys or, if none are registered, its previous keys.
-     */
-    static @Nullable NodeKeys keys(Wanted wanted) {
-        return wanted.spec().keys() == null ? last(wanted) : wanted.spec().keys();
+    /** Returns the node's registered keys or, if none are registered, its previous keys. */
+    static @Nullable NodeKeys keys(Wanted declared) {
+        return declared.spec().keys() == null ? last(declared) : declared.spec().keys();
     }
 
     /**
-     * Returns the keys in the node's published grant or, if there is no grant, in its last granted claim.
+     * Returns the keys in the node's published grant or, if there is no grant, in its last granted
+     * claim.
      */
-    private static @Nullable NodeKeys last(Wanted wanted) {
-        var grant = grant(wanted);
+    private static @Nullable NodeKeys last(Wanted declared) {
+        var grant = grant(declared);
         if (grant != null) {
             return new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession());
         }
-        var claim = wanted.past().claim();
+        var claim = declared.past().claim();
         return claim == null ? null : claim.keys();
     }
 
-    private static @Nullable NodeGrant grant(Wanted wanted) {
-        for (var record : wanted.past().published().all()) {
-            var said = record.statement().orElse(null);
-            if (said != null && said.payload() instanceof NodeGrant grant) {
+    private static @Nullable NodeGrant grant(Wanted declared) {
+        for (var record : declared.past().published().all()) {
+            var decoded = record.decode().orElse(null);
+            if (decoded != null && decoded.payload() instanceof NodeGrant grant) {
                 return grant;
             }
         }
         return null;
     }
 
-    /**
-     * Returns whether the node's current allocation claim has not been granted yet.
-     */
-    static boolean isDue(NodeState state) {
+    /** Returns whether the node's current allocation claim has not been granted yet. */
+    static boolean isPending(NodeState state) {
         var claim = claim(state);
         return claim != null && !claim.equals(state.past().claim());
     }
 
-    static boolean isNotRefused(NodeState state) {
-        return isDue(state) && !Objects.equals(claim(state), state.past().refused());
+    static boolean isUnanswered(NodeState state) {
+        return isPending(state) && !Objects.equals(claim(state), state.past().refused());
     }
 
     static Optional<CommandEnvelope> request(Subject node, NodeState state) {
         var claim = claim(state);
-        return claim != null && isDue(state) && state instanceof Wanted wanted
+        return claim != null && isPending(state) && state instanceof Wanted declared
                 ? Optional.of(
                         new CommandEnvelope(
                                 node.cluster(),
-                                new FabricCommand.Allocate(node.uid(), wanted.mandate(), claim)))
+                                new FabricCommand.Allocate(node.uid(), declared.mandate(), claim)))
                 : Optional.empty();
     }
 
     /**
-     * Returns the command that notifies the Fabric entity that this node's journal lost records, or empty if no notification is needed.
+     * Returns the command that notifies the Fabric entity that this node's journal lost records, or
+     * empty if no notification is needed.
      */
-    static Optional<CommandEnvelope> behind(Subject node, NodeState state) {
+    static Optional<CommandEnvelope> recoveryCommand(Subject node, NodeState state) {
         var published = state.past().published();
-        if (published.found() == 0 || !published.isBehind()) {
+        if (published.found() == 0 || !published.isStale()) {
             return Optional.empty();
         }
         LostAllocation lost = null;
@@ -115,16 +116,16 @@ final class NodeClaims {
         if (last != null
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant grant) {
             // The manifest pod CIDRs of a removed node may have been assigned to other nodes since.
-            var pods = published.lives(last) ? grant.podCidrs() : new TreeSet<Cidr>();
+            var pods = published.isLive(last) ? grant.podCidrs() : new TreeSet<Cidr>();
             lost =
                     new LostAllocation(
                             node.uid(),
                             grant.name(),
-                            new Allocation(grant.fabricAddress(), pods),
+                            new NodeAllocation(grant.fabricAddress(), pods),
                             new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession()));
         }
         var entity = new EntityId(EntityKind.NODE, node.toString());
-        var version = Recovery.version(published);
+        var version = RecordRecovery.version(published);
         return Optional.of(
                 new CommandEnvelope(
                         node.cluster(), new FabricCommand.FallBehind(entity, version, lost)));

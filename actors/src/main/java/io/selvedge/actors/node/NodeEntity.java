@@ -5,15 +5,15 @@ package io.selvedge.actors.node;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.node.NodeState.Past;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.node.NodeState.Wanted;
-import io.selvedge.actors.publication.Recovery;
+import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -24,7 +24,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event-sourced entity that manages one node, identified by the node's subject. When the node is declared, the entity claims its addresses and keys from the Fabric entity, and then publishes a grant until the node is removed. The entity also journals each of the node's reports exactly once and forwards tunnel reports to the Tunnel entities.
+ * The event-sourced entity that manages one node, identified by the node's subject. When the node
+ * is declared, the entity claims its addresses and keys from the Fabric entity, and then publishes
+ * a grant until the node is removed. The entity also journals each of the node's reports exactly
+ * once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
     private final Subject node;
@@ -41,73 +44,76 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     @Override
-    public Decision<NodeEvent> decide(NodeState state, NodeCommand command) {
-        var step = new DecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
+    public EntityDecision<NodeEvent> decide(NodeState state, NodeCommand command) {
+        var builder = new DecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
         switch (command) {
-            case NodeCommand.Declare(var mandate, var spec) -> {
-                if (isNew(state, mandate) && !isStanding(state, mandate, spec)) {
-                    declare(step, mandate, spec);
+            case NodeCommand.Declare(var version, var spec) -> {
+                if (isCurrentVersion(state, version) && !isUnchanged(state, version, spec)) {
+                    declare(builder, version, spec);
                 }
             }
-            case NodeCommand.Remove(var mandate, var why) -> {
-                if (isNew(state, mandate) && isToBeRemoved(state, mandate)) {
-                    step.happen(new NodeEvent.Removed(mandate, why));
+            case NodeCommand.Remove(var version, var reason) -> {
+                if (isCurrentVersion(state, version) && needsRemoval(state, version)) {
+                    builder.emit(new NodeEvent.Removed(version, reason));
                 }
             }
             case NodeCommand.Grant(var claim, var allocation) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isDue(state)) {
-                    step.happen(new NodeEvent.Granted(claim, allocation));
+                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isPending(state)) {
+                    builder.emit(new NodeEvent.Granted(claim, allocation));
                 }
             }
             case NodeCommand.Refuse(var claim, var problem) -> {
-                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isNotRefused(state)) {
-                    step.happen(new NodeEvent.Refused(claim, problem));
+                if (claim.equals(NodeClaims.claim(state)) && NodeClaims.isUnanswered(state)) {
+                    builder.emit(new NodeEvent.Refused(claim, problem));
                 }
-                step.warn(problem);
+                builder.warn(problem);
             }
             case NodeCommand.Found(var records) ->
-                    Recovery.lacking(signer.key(), state.past().published(), records)
-                            .forEach(record -> step.happen(new NodeEvent.Recovered(record)));
+                    RecordRecovery.missingRecords(signer.key(), state.past().published(), records)
+                            .forEach(record -> builder.emit(new NodeEvent.Recovered(record)));
             case NodeCommand.Open(var hello, var receivedAt) ->
-                    NodeReports.open(step, hello, receivedAt);
+                    NodeReports.open(builder, hello, receivedAt);
             case NodeCommand.Take(var batch, var receivedAt) ->
-                    NodeReports.take(step, batch, receivedAt);
+                    NodeReports.accept(builder, batch, receivedAt);
             case NodeCommand.Told(var peer, var upTo) -> {
-                if (NodeReports.isUntold(state.past(), peer, upTo)) {
-                    step.happen(new NodeEvent.Told(peer, upTo));
+                if (NodeReports.isUnacked(state.past(), peer, upTo)) {
+                    builder.emit(new NodeEvent.Told(peer, upTo));
                 }
             }
         }
-        new GrantPublisher(node, signer).publish(step);
+        new GrantPublisher(node, signer).publish(builder);
         var before = outstanding(state);
-        outstanding(step.state()).stream()
+        outstanding(builder.state()).stream()
                 .filter(envelope -> !before.contains(envelope))
-                .forEach(step::send);
-        return step.decision();
+                .forEach(builder::send);
+        return builder.build();
     }
 
     /**
-     * Journals a node's new desired state. A node that was added again must have been removed in between, so its old keys are revoked even if the removal command never arrived. This is skipped if records were recovered since the last declaration, because their keys may belong to the node's newer membership, which the journal lost.
+     * Journals a node's new desired state. A node that was added again must have been removed in
+     * between, so its old keys are revoked even if the removal command never arrived. This is
+     * skipped if records were recovered since the last declaration, because their keys may belong
+     * to the node's newer membership, which the journal lost.
      */
     private void declare(
-            DecisionBuilder<NodeEvent, NodeState> step, IntentVersion mandate, NodeSpec spec) {
-        if (step.state() instanceof Wanted wanted
-                && wanted.spec().admitted() < spec.admitted()
-                && wanted.past().published().found() < wanted.mandate().epoch()) {
-            step.happen(new NodeEvent.Removed(mandate, null));
-            new GrantPublisher(node, signer).publish(step);
+            DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
+        if (builder.state() instanceof Wanted declared
+                && declared.spec().admitted() < spec.admitted()
+                && declared.past().published().found() < declared.mandate().epoch()) {
+            builder.emit(new NodeEvent.Removed(version, null));
+            new GrantPublisher(node, signer).publish(builder);
         }
-        step.happen(new NodeEvent.Declared(mandate, spec));
+        builder.emit(new NodeEvent.Declared(version, spec));
     }
 
     @Override
     public NodeState evolve(NodeState state, NodeEvent event) {
         var past = state.past();
         return switch (event) {
-            case NodeEvent.Declared(var mandate, var spec) ->
-                    new Wanted(mandate, spec, in(mandate, past));
-            case NodeEvent.Removed(var mandate, _) ->
-                    new Removed(mandate, in(mandate, past.dismissed()));
+            case NodeEvent.Declared(var version, var spec) ->
+                    new Wanted(version, spec, inEpochOf(version, past));
+            case NodeEvent.Removed(var version, _) ->
+                    new Removed(version, inEpochOf(version, past.afterRemoval()));
             case NodeEvent.Granted(var claim, var allocation) ->
                     state.with(past.granted(claim, allocation));
             case NodeEvent.Refused(var claim, _) -> state.with(past.refused(claim));
@@ -119,22 +125,24 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     state.with(past.with(past.inbox().opened(epoch, nonce), past.untold()));
             case NodeEvent.Missed(var first, var last, _, _, _) ->
                     state.with(
-                            past.with(past.inbox().tookUpTo(first.epoch(), last), past.untold()));
+                            past.with(
+                                    past.inbox().acceptedUpTo(first.epoch(), last), past.untold()));
             case NodeEvent.Reported reported ->
                     state.with(NodeReports.reported(node, state, reported));
             case NodeEvent.Told(var peer, var upTo) ->
-                    state.with(NodeReports.told(past, peer, upTo));
+                    state.with(NodeReports.acknowledge(past, peer, upTo));
         };
     }
 
     /**
-     * Returns the commands to resend: an allocation claim until it is granted, tunnel reports until they are journaled, and a notification of lost records until a higher epoch starts.
+     * Returns the commands to resend: an allocation claim until it is granted, tunnel reports until
+     * they are journaled, and a notification of lost records until a higher epoch starts.
      */
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
         NodeClaims.request(node, state).ifPresent(outgoing::add);
-        NodeClaims.behind(node, state).ifPresent(outgoing::add);
+        NodeClaims.recoveryCommand(node, state).ifPresent(outgoing::add);
         outgoing.addAll(NodeReports.outgoing(node, state));
         return outgoing;
     }
@@ -149,7 +157,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     @Override
-    public List<SignedRecord> standing(NodeState state) {
+    public List<SignedRecord> currentRecords(NodeState state) {
         return List.copyOf(state.past().published().all());
     }
 
@@ -160,35 +168,36 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 : Optional.empty();
     }
 
-    private static Past in(IntentVersion mandate, Past past) {
-        return past.with(past.published().inEpoch(mandate.epoch()));
+    private static Past inEpochOf(IntentVersion version, Past past) {
+        return past.with(past.published().inEpoch(version.epoch()));
     }
 
-    private static boolean isNew(NodeState state, IntentVersion mandate) {
-        return state.past().published().heeds(mandate) && !mandate.isBefore(mandate(state));
+    private static boolean isCurrentVersion(NodeState state, IntentVersion version) {
+        return state.past().published().accepts(version) && !version.isBefore(version(state));
     }
 
-    private static boolean isStanding(NodeState state, IntentVersion mandate, NodeSpec spec) {
-        return state instanceof Wanted wanted
-                && wanted.spec().equals(spec)
-                && wanted.mandate().epoch() == mandate.epoch();
+    private static boolean isUnchanged(NodeState state, IntentVersion version, NodeSpec spec) {
+        return state instanceof Wanted declared
+                && declared.spec().equals(spec)
+                && declared.mandate().epoch() == version.epoch();
     }
 
     /**
-     * Returns whether a removal must be journaled. A node that was never declared needs no removal, unless records of it were recovered from the fabric.
+     * Returns whether a removal must be journaled. A node that was never declared needs no removal,
+     * unless records of it were recovered from the fabric.
      */
-    private static boolean isToBeRemoved(NodeState state, IntentVersion mandate) {
+    private static boolean needsRemoval(NodeState state, IntentVersion version) {
         return switch (state) {
             case Unknown(var past) -> !past.published().records().isEmpty();
             case Wanted _ -> true;
-            case Removed removed -> removed.mandate().epoch() < mandate.epoch();
+            case Removed removed -> removed.mandate().epoch() < version.epoch();
         };
     }
 
-    private static IntentVersion mandate(NodeState state) {
+    private static IntentVersion version(NodeState state) {
         return switch (state) {
             case Unknown _ -> IntentVersion.NONE;
-            case Wanted wanted -> wanted.mandate();
+            case Wanted declared -> declared.mandate();
             case Removed removed -> removed.mandate();
         };
     }

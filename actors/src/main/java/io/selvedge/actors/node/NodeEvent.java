@@ -5,8 +5,8 @@ package io.selvedge.actors.node;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.IntentVersion;
@@ -21,7 +21,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journaled event of a Node entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ * A journaled event of a Node entity. Class and field names are stored in the journal, so subtypes
+ * and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
@@ -37,9 +38,7 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(name = "told", value = NodeEvent.Told.class)
 })
 public sealed interface NodeEvent {
-    /**
-     * The node was declared, or its desired state changed.
-     */
+    /** The node was declared, or its desired state changed. */
     record Declared(IntentVersion mandate, NodeSpec spec) implements NodeEvent {}
 
     /**
@@ -52,33 +51,27 @@ public sealed interface NodeEvent {
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RemovalReason why)
             implements NodeEvent {}
 
-    /**
-     * The Fabric entity granted the node's claim for addresses and keys.
-     */
-    record Granted(AllocationClaim claim, Allocation allocation) implements NodeEvent {}
+    /** The Fabric entity granted the node's claim for addresses and keys. */
+    record Granted(AllocationClaim claim, NodeAllocation allocation) implements NodeEvent {}
 
-    /**
-     * The Fabric entity rejected the node's claim for addresses and keys.
-     */
+    /** The Fabric entity rejected the node's claim for addresses and keys. */
     record Refused(AllocationClaim claim, String problem) implements NodeEvent {}
 
-    /**
-     * A record that was missing from a restored journal was recovered from the fabric.
-     */
+    /** A record that was missing from a restored journal was recovered from the fabric. */
     record Recovered(SignedRecord record) implements NodeEvent {}
 
-/**
-     * The Node entity signed and published a record.
-     */
+    /** The Node entity signed and published a record. */
     record Published(SignedRecord record) implements NodeEvent {}
 
     /**
-     * The node restarted its report numbering at 1 in a new epoch. Reports from earlier epochs are no longer accepted.
+     * The node restarted its report numbering at 1 in a new epoch. Reports from earlier epochs are
+     * no longer accepted.
      */
     record EpochOpened(long epoch, long nonce, Instant receivedAt) implements NodeEvent {}
 
     /**
-     * A range of the node's reports is permanently lost: a restored journal does not contain them, and the node no longer has them.
+     * A range of the node's reports is permanently lost: a restored journal does not contain them,
+     * and the node no longer has them.
      *
      * @param first the first lost report; the range ends with the number {@code last}
      * @param at the time of the first report after the gap, on the node's clock
@@ -87,42 +80,44 @@ public sealed interface NodeEvent {
     record Missed(ReportId first, long last, Instant at, Hlc hlc, Instant receivedAt)
             implements NodeEvent {}
 
-    /**
-     * The authority received a new report from the node.
-     */
+    /** The authority received a new report from the node. */
     record Reported(ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt)
             implements NodeEvent {
         /**
-         * Creates the event for a report. A report type that the previous release does not know is journaled as raw bytes, as that release would do, so that a rollback can still read the journal.
+         * Creates the event for a report. A report type that the previous release does not know is
+         * journaled as raw bytes, as that release would do, so that a rollback can still read the
+         * journal.
          */
         static Reported of(
                 ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt) {
-            var kept =
+            var stored =
                     what.report() instanceof Report.Inventory
                             ? new Report.Unknown(ReportCodec.encode(what))
                             : what.report();
             return new Reported(
                     id,
-                    new io.selvedge.model.TimestampedReport(what.at(), what.hlc(), kept),
+                    new io.selvedge.model.TimestampedReport(what.at(), what.hlc(), stored),
                     receivedAt);
         }
 
         /**
-         * Returns the report, decoding it if it was journaled as raw bytes and this release knows its type.
+         * Returns the report, decoding it if it was journaled as raw bytes and this release knows
+         * its type.
          */
-        public Report understood() {
+        public Report decodedReport() {
             try {
                 return what.report() instanceof Report.Unknown(var raw)
                         ? ReportCodec.decode(raw).report()
                         : what.report();
-            } catch (MalformedRecord nonsense) {
+            } catch (MalformedRecord malformed) {
                 return what.report();
             }
         }
     }
 
     /**
-     * The Tunnel entity for a peer acknowledged that it has journaled this node's reports up to the given report.
+     * The Tunnel entity for a peer acknowledged that it has journaled this node's reports up to the
+     * given report.
      */
     record Told(Subject peer, ReportId upTo) implements NodeEvent {}
 }

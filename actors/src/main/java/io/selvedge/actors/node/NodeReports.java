@@ -30,55 +30,60 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Accepts a node's reports on behalf of its Node entity, and forwards the tunnel reports to the Tunnel entities.
+ * Accepts a node's reports on behalf of its Node entity, and forwards the tunnel reports to the
+ * Tunnel entities.
  */
 final class NodeReports {
     /**
-     * The maximum number of reports that may await acknowledgement from Tunnel entities. This limits the size of snapshots. Further reports are not accepted; they remain on the node's disk and are sent again.
+     * The maximum number of reports that may await acknowledgement from Tunnel entities. This
+     * limits the size of snapshots. Further reports are not accepted; they remain on the node's
+     * disk and are sent again.
      */
-    static final int UNTOLD_MAX = 128;
+    static final int MAX_UNACKED = 128;
 
     /**
-     * The maximum number of Tunnel entities that are notified concurrently that their peer is missing from the node's peer inventory.
+     * The maximum number of Tunnel entities that are notified concurrently that their peer is
+     * missing from the node's peer inventory.
      */
-    static final int GONE_AT_ONCE = 8;
+    static final int MAX_CONCURRENT_REMOVALS = 8;
 
-    private static final int EDGE_PEERS_MAX = 2_000;
-    private static final int PEERS_MAX = 20_000;
-    private static final Cause LACKING = Cause.of(Cause.found("no longer planned"));
-
-    /**
-     * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence id.
-     */
-    private static final int TUNNEL_ID_MAX = 240;
+    private static final int MAX_EDGE_PEERS = 2_000;
+    private static final int MAX_PEERS = 20_000;
+    private static final Cause NOT_IN_INVENTORY = Cause.of(Cause.found("no longer planned"));
 
     /**
-     * The estimated size in bytes of a report's metadata, excluding its strings.
+     * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence
+     * id.
      */
-    private static final int ACCOUNT_SIZE = 50;
+    private static final int MAX_TUNNEL_ID_LENGTH = 240;
+
+    /** The estimated size in bytes of a report's metadata, excluding its strings. */
+    private static final int ORIGIN_SIZE = 50;
 
     private NodeReports() {}
 
-    static void open(DecisionBuilder<NodeEvent, NodeState> step, Hello hello, Instant receivedAt) {
-        var inbox = step.state().past().inbox();
+    static void open(
+            DecisionBuilder<NodeEvent, NodeState> builder, Hello hello, Instant receivedAt) {
+        var inbox = builder.state().past().inbox();
         var next = inbox.open(hello);
         if (!next.equals(inbox)) {
-            step.happen(new EpochOpened(next.epoch(), next.nonce(), receivedAt));
+            builder.emit(new EpochOpened(next.epoch(), next.nonce(), receivedAt));
         }
     }
 
-    static void take(DecisionBuilder<NodeEvent, NodeState> step, Batch batch, Instant receivedAt) {
-        var past = step.state().past();
-        var taken = past.inbox().take(batch, UNTOLD_MAX - past.untold().size());
+    static void accept(
+            DecisionBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
+        var past = builder.state().past();
+        var taken = past.inbox().accept(batch, MAX_UNACKED - past.untold().size());
         var missing = taken.missing();
         if (missing != null) {
-            var behind = taken.fresh().getFirst().what();
+            var next = taken.fresh().getFirst().what();
             var first = new ReportId(batch.epoch(), missing.first());
-            step.happen(new Missed(first, missing.last(), behind.at(), behind.hlc(), receivedAt));
+            builder.emit(new Missed(first, missing.last(), next.at(), next.hlc(), receivedAt));
         }
         for (var fresh : taken.fresh()) {
             var id = new ReportId(batch.epoch(), fresh.number());
-            step.happen(Reported.of(id, fresh.what(), receivedAt));
+            builder.emit(Reported.of(id, fresh.what(), receivedAt));
         }
     }
 
@@ -87,115 +92,121 @@ final class NodeReports {
         var id = reported.id();
         var report = reported.what().report();
 
-        var inbox = past.inbox().tookUpTo(id.epoch(), id.number() + report.numbers() - 1);
+        var inbox = past.inbox().acceptedUpTo(id.epoch(), id.number() + report.numbers() - 1);
         return switch (report) {
-            case Report.Tunnel tunnel when isBetweenTwo(node, tunnel.peer()) ->
+            case Report.Tunnel tunnel when isValidPeer(node, tunnel.peer()) ->
                     past.with(inbox, past.untold().plus(id, reported))
-                            .with(past.peers().with(tunnel, id, peersMax(state)));
-            case Report _ when reported.understood() instanceof Report.Inventory inventory ->
+                            .with(past.peers().with(tunnel, id, maxPeers(state)));
+            case Report _ when reported.decodedReport() instanceof Report.Inventory inventory ->
                     past.with(inbox, past.untold())
                             .with(
                                     past.peers()
                                             .with(
                                                     inventory,
-                                                    origin(node, reported, Way.NONE, LACKING)));
+                                                    origin(
+                                                            node,
+                                                            reported,
+                                                            Way.NONE,
+                                                            NOT_IN_INVENTORY)));
             default -> past.with(inbox, past.untold());
         };
     }
 
-    private static int peersMax(NodeState state) {
-        return state instanceof NodeState.Wanted wanted
+    private static int maxPeers(NodeState state) {
+        return state instanceof NodeState.Wanted declared
                         && Collections.disjoint(
-                                wanted.spec().node().roles(), List.of(Role.CLOUD, Role.CONNECTOR))
-                ? EDGE_PEERS_MAX
-                : PEERS_MAX;
+                                declared.spec().node().roles(), List.of(Role.CLOUD, Role.CONNECTOR))
+                ? MAX_EDGE_PEERS
+                : MAX_PEERS;
     }
 
-    private static ReportOrigin origin(Subject node, Reported reported, Way way, Cause cause) {
+    private static ReportOrigin origin(Subject node, Reported reported, Way path, Cause cause) {
         var what = reported.what();
         return new ReportOrigin(
-                node, reported.id(), way, cause, what.at(), what.hlc(), reported.receivedAt());
+                node, reported.id(), path, cause, what.at(), what.hlc(), reported.receivedAt());
     }
 
-    static Past told(Past past, Subject peer, ReportId upTo) {
-        var untold = past.untold();
+    static Past acknowledge(Past past, Subject peer, ReportId upTo) {
+        var unacked = past.untold();
         for (var each : past.untold().values()) {
             if (each.id().compareTo(upTo) <= 0
                     && each.what().report() instanceof Report.Tunnel tunnel
                     && tunnel.peer().equals(peer)) {
-                untold = untold.minus(each.id());
+                unacked = unacked.minus(each.id());
             }
         }
-        return past.with(past.inbox(), untold).with(past.peers().told(peer, upTo));
+        return past.with(past.inbox(), unacked).with(past.peers().acknowledge(peer, upTo));
     }
 
-    static boolean isUntold(Past past, Subject peer, ReportId upTo) {
-        var next = told(past, peer, upTo);
+    static boolean isUnacked(Past past, Subject peer, ReportId upTo) {
+        var next = acknowledge(past, peer, upTo);
         return next.untold().size() < past.untold().size()
                 || next.peers().gone().size() < past.peers().gone().size();
     }
 
     /**
-     * Returns one command per Tunnel entity that has unacknowledged reports, so that reports cannot be reordered. Each command contains the oldest reports that fit in a message. The remaining reports are sent after the acknowledgement.
+     * Returns one command per Tunnel entity that has unacknowledged reports, so that reports cannot
+     * be reordered. Each command contains the oldest reports that fit in a message. The remaining
+     * reports are sent after the acknowledgement.
      */
     static List<CommandEnvelope> outgoing(Subject node, NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
-        waiting(node, state.past())
-                .forEach((peer, said) ->
+        unackedByPeer(node, state.past())
+                .forEach((peer, reports) ->
                         outgoing.add(
                                 new CommandEnvelope(
                                         TunnelId.of(node, peer).toString(),
                                         new TunnelCommand.Hear(
                                                 peer,
                                                 MessageChunks.first(
-                                                        said.iterator(),
+                                                        reports.iterator(),
                                                         NodeReports::size,
-                                                        MessageChunks.SIZE)))));
+                                                        MessageChunks.MAX_BYTES)))));
         return outgoing;
     }
 
-    /**
-     * Returns the unacknowledged tunnel reports, grouped by peer and sorted oldest first.
-     */
-    private static Map<Subject, List<TunnelReport>> waiting(Subject node, Past past) {
+    /** Returns the unacknowledged tunnel reports, grouped by peer and sorted oldest first. */
+    private static Map<Subject, List<TunnelReport>> unackedByPeer(Subject node, Past past) {
         var byPeer = new TreeMap<Subject, List<TunnelReport>>();
         for (var reported : past.untold().values()) {
             if (reported.what().report()
-                    instanceof Report.Tunnel(var peer, var stage, var way, var cause)) {
+                    instanceof Report.Tunnel(var peer, var stage, var path, var cause)) {
                 byPeer.computeIfAbsent(peer, _ -> new ArrayList<>())
-                        .add(new TunnelReport(stage, origin(node, reported, way, cause)));
+                        .add(new TunnelReport(stage, origin(node, reported, path, cause)));
             }
         }
         var gone = past.peers().gone();
         gone.keySet().stream()
-                .limit(GONE_AT_ONCE)
+                .limit(MAX_CONCURRENT_REMOVALS)
                 .forEach(peer -> byPeer.putIfAbsent(peer, new ArrayList<>()));
-        byPeer.forEach((peer, said) -> {
+        byPeer.forEach((peer, reports) -> {
             var end = gone.get(peer);
             if (end != null) {
-                said.add(new TunnelReport(Report.Stage.REMOVED, end));
-                said.sort(Comparator.comparing(each -> each.account().report()));
+                reports.add(new TunnelReport(Report.Stage.REMOVED, end));
+                reports.sort(Comparator.comparing(each -> each.account().report()));
             }
         });
         return byPeer;
     }
 
-    private static int size(TunnelReport said) {
-        var account = said.account();
-        var cause = account.cause();
-        return ACCOUNT_SIZE
-                + MessageChunks.size(account.reporter().toString(), cause.rule())
+    private static int size(TunnelReport report) {
+        var origin = report.account();
+        var cause = origin.cause();
+        return ORIGIN_SIZE
+                + MessageChunks.size(origin.reporter().toString(), cause.rule())
                 + MessageChunks.size(cause.records().toArray(String[]::new));
     }
 
     /**
-     * Returns whether a reported peer forms a valid tunnel id with this node. A node can report arbitrary data, which must not crash its entity.
+     * Returns whether a reported peer forms a valid tunnel id with this node. A node can report
+     * arbitrary data, which must not crash its entity.
      */
-    private static boolean isBetweenTwo(Subject node, Subject peer) {
+    private static boolean isValidPeer(Subject node, Subject peer) {
         return !peer.equals(node)
                 && peer.toString()
                         .chars()
-                        .noneMatch(each -> each == TunnelId.BETWEEN || Character.isISOControl(each))
-                && TunnelId.of(node, peer).toString().length() <= TUNNEL_ID_MAX;
+                        .noneMatch(
+                                each -> each == TunnelId.SEPARATOR || Character.isISOControl(each))
+                && TunnelId.of(node, peer).toString().length() <= MAX_TUNNEL_ID_LENGTH;
     }
 }

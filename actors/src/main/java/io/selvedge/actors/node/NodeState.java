@@ -5,8 +5,8 @@ package io.selvedge.actors.node;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
@@ -17,9 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/**
- * The immutable state of a Node entity. Class and field names are stored in snapshots.
- */
+/** The immutable state of a Node entity. Class and field names are stored in snapshots. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "unknown", value = NodeState.Unknown.class),
@@ -29,13 +27,12 @@ import org.pcollections.TreePMap;
 public sealed interface NodeState {
     Past past();
 
-    /**
-     * Returns a copy of this state with the given lifecycle-independent data.
-     */
+    /** Returns a copy of this state with the given lifecycle-independent data. */
     NodeState with(Past past);
 
     /**
-     * The state of a node that has never been declared, although it may have sent reports or records of it may have been recovered.
+     * The state of a node that has never been declared, although it may have sent reports or
+     * records of it may have been recovered.
      */
     record Unknown(Past past) implements NodeState {
         @Override
@@ -44,9 +41,7 @@ public sealed interface NodeState {
         }
     }
 
-    /**
-     * The state of a node that is currently declared.
-     */
+    /** The state of a node that is currently declared. */
     record Wanted(IntentVersion mandate, NodeSpec spec, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
@@ -54,9 +49,7 @@ public sealed interface NodeState {
         }
     }
 
-    /**
-     * The state of a node that has been removed from the fabric.
-     */
+    /** The state of a node that has been removed from the fabric. */
     record Removed(IntentVersion mandate, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
@@ -65,17 +58,19 @@ public sealed interface NodeState {
     }
 
     /**
-     * The data that a Node entity retains in every lifecycle state: its published records, its allocation and its report tracking.
+     * The data that a Node entity retains in every lifecycle state: its published records, its
+     * allocation and its report tracking.
      *
      * @param claim the last allocation claim that the Fabric entity granted
-     * @param refused the last allocation claim that the Fabric entity rejected; cleared when a claim is granted
+     * @param refused the last allocation claim that the Fabric entity rejected; cleared when a
+     *     claim is granted
      * @param inbox the position up to which the node's reports have been accepted
      * @param untold the tunnel reports that their Tunnel entities have not acknowledged yet
      */
     record Past(
             @JsonProperty("stand") PublicationState published,
             @Nullable AllocationClaim claim,
-            @Nullable Allocation allocation,
+            @Nullable NodeAllocation allocation,
             @Nullable AllocationClaim refused,
             Inbox inbox,
             PSortedMap<ReportId, NodeEvent.Reported> untold,
@@ -91,22 +86,25 @@ public sealed interface NodeState {
                         ReportedPeers.NONE);
 
         public Past {
-            peers = Objects.requireNonNullElse(peers, ReportedPeers.NONE); // Older snapshots do not contain this
-                                                                           // field.
+            peers =
+                    Objects.requireNonNullElse(
+                            peers, ReportedPeers.NONE); // Older snapshots do not contain this
+            // field.
         }
 
         Past with(PublicationState next) {
             return new Past(next, claim, allocation, refused, inbox, untold, peers);
         }
 
-        Past granted(AllocationClaim answered, Allocation given) {
+        Past granted(AllocationClaim answered, NodeAllocation given) {
             return new Past(published, answered, given, null, inbox, untold, peers);
         }
 
         /**
-         * Returns the data after the node's removal. The claims are cleared, but the permanent allocation is retained.
+         * Returns the data after the node's removal. The claims are cleared, but the permanent
+         * allocation is retained.
          */
-        Past dismissed() {
+        Past afterRemoval() {
             return new Past(published, null, allocation, null, inbox, untold, peers);
         }
 

@@ -13,21 +13,23 @@ import org.pcollections.TreePMap;
  * The peers to which a node has tunnels, according to the node's reports. Immutable.
  *
  * @param had each current peer, with the id of the report that first mentioned it
- * @param gone the peers that were missing from a peer inventory, until their Tunnel entities acknowledge the removal
+ * @param gone the peers that were missing from a peer inventory, until their Tunnel entities
+ *     acknowledge the removal
  */
 public record ReportedPeers(
         PSortedMap<Subject, ReportId> had, PSortedMap<Subject, ReportOrigin> gone) {
     static final ReportedPeers NONE = new ReportedPeers(TreePMap.empty(), TreePMap.empty());
 
     /**
-     * Applies a tunnel report. At most {@code most} peers are tracked, because a node could report an unlimited number of fake peers.
+     * Applies a tunnel report. At most {@code maxPeers} peers are tracked, because a node could
+     * report an unlimited number of fake peers.
      */
-    ReportedPeers with(Report.Tunnel tunnel, ReportId id, int most) {
+    ReportedPeers with(Report.Tunnel tunnel, ReportId id, int maxPeers) {
         var peer = tunnel.peer();
         if (tunnel.stage() == Report.Stage.REMOVED) {
             return new ReportedPeers(had.minus(peer), gone);
         }
-        return had.containsKey(peer) || had.size() + gone.size() >= most
+        return had.containsKey(peer) || had.size() + gone.size() >= maxPeers
                 ? this
                 : new ReportedPeers(had.plus(peer, id), gone);
     }
@@ -42,7 +44,7 @@ public record ReportedPeers(
         return next;
     }
 
-    ReportedPeers told(Subject peer, ReportId upTo) {
+    ReportedPeers acknowledge(Subject peer, ReportId upTo) {
         var end = gone.get(peer);
         return end == null || end.report().compareTo(upTo) > 0
                 ? this

@@ -12,46 +12,47 @@ import org.h2.jdbc.JdbcConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An H2 JDBC driver whose connections can be aborted. A connection pool aborts its active connections when it closes. Standard H2 connections ignore the abort, so their open transactions would lock rows until the process exits.
+ * An H2 JDBC driver whose connections can be aborted. A connection pool aborts its active
+ * connections when it closes. Standard H2 connections ignore the abort, so their open transactions
+ * would lock rows until the process exits.
  */
 public final class H2Driver extends org.h2.Driver {
     /**
-     * Matches the Akka Persistence JDBC query that polls for new events. The query applies its range to the wrong side of a join, which makes H2 scan all event tags, so this driver rewrites it.
+     * Matches the Akka Persistence JDBC query that polls for new events. The query applies its
+     * range to the wrong side of a join, which makes H2 scan all event tags, so this driver
+     * rewrites it.
      */
-    private static final Pattern POLL =
+    private static final Pattern POLL_QUERY =
             Pattern.compile(
                     "\\((x\\d+\\.x\\d+) > \\?\\) and \\(\\1 <= \\?\\)\\)\\) and \\(\\1 = (x\\d+\\.\"event_id\")\\)");
 
-    /**
-     * Creates the driver. Connection pools call this constructor by reflection.
-     */
+    /** Creates the driver. Connection pools call this constructor by reflection. */
     public H2Driver() {}
 
     @Override
     public @Nullable Connection connect(String url, Properties settings) throws SQLException {
-        return acceptsURL(url) ? new Abortable(url, settings) : null;
+        return acceptsURL(url) ? new AbortableConnection(url, settings) : null;
     }
 
-    private static final class Abortable extends JdbcConnection {
-        Abortable(String url, Properties settings) throws SQLException {
+    private static final class AbortableConnection extends JdbcConnection {
+        AbortableConnection(String url, Properties settings) throws SQLException {
             super(url, settings, null, null, false);
         }
 
         @Override
         public PreparedStatement prepareStatement(String sql) throws SQLException {
             return super.prepareStatement(
-                    POLL.matcher(sql).replaceFirst("($2 > ?) and ($2 <= ?))) and ($1 = $2)"));
+                    POLL_QUERY.matcher(sql).replaceFirst("($2 > ?) and ($2 <= ?))) and ($1 = $2)"));
         }
 
-        /**
-         * Closes the connection and returns after its transaction has been rolled back.
-         */
+        /** Closes the connection and returns after its transaction has been rolled back. */
         @Override
         public void abort(Executor executor) {
             try {
                 close();
             } catch (SQLException failed) {
-                throw new IllegalStateException("failed to abort database connection " + this, failed);
+                throw new IllegalStateException(
+                        "failed to abort database connection " + this, failed);
             }
         }
     }

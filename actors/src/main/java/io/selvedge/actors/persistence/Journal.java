@@ -15,54 +15,59 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open connection to the authority's event journal. The schema is up to date, and this node holds a {@link JournalLock}.
+ * An open connection to the authority's event journal. The schema is up to date, and this node
+ * holds a {@link JournalLock}.
  *
- * <p>Akka Persistence connects with {@link #settings}, and queries and projections use {@link #reads}. This class is thread-safe, and one instance outlives restarts of the actor system.
+ * <p>Akka Persistence connects with {@link #settings}, and queries and projections use {@link
+ * #reads}. This class is thread-safe, and one instance outlives restarts of the actor system.
  */
 public final class Journal implements AutoCloseable {
     /**
-     * The size of the read connection pool, which matches the number of projection threads in {@code journal.conf}.
+     * The size of the read connection pool, which matches the number of projection threads in
+     * {@code journal.conf}.
      */
-    private static final int READERS = 4;
+    private static final int READ_POOL_SIZE = 4;
 
-    private final JournalDataSource connector;
-    private final JournalLock seat;
+    private final JournalDataSource dataSource;
+    private final JournalLock lock;
     private final HikariDataSource reads;
     private final JournalMembers membership;
     private final @Nullable LineServer exports;
-    private volatile boolean left;
+    private volatile boolean isClosed;
 
-    private Journal(JournalDataSource connector, JournalLock seat, JournalModeCheck claim) {
-        this.connector = connector;
-        this.seat = seat;
-        this.reads = pool(connector);
-        this.membership = new JournalMembers(reads, claim);
+    private Journal(JournalDataSource dataSource, JournalLock lock, JournalModeCheck mode) {
+        this.dataSource = dataSource;
+        this.lock = lock;
+        this.reads = pool(dataSource);
+        this.membership = new JournalMembers(reads, mode);
         this.exports =
-                connector.settings() instanceof JournalSettings.H2 file
-                        ? ExportSocket.open(file, reads)
+                dataSource.settings() instanceof JournalSettings.H2 file
+                        ? BackupExportSocket.open(file, reads)
                         : null;
     }
 
     /**
-     * Connects to the database, migrates its schema and acquires the journal lock. Blocks for at most about ten seconds if the database does not respond.
+     * Connects to the database, migrates its schema and acquires the journal lock. Blocks for at
+     * most about ten seconds if the database does not respond.
      *
-     * @throws JournalException if the journal cannot be opened; the message names the setting to correct or the action to take
+     * @throws JournalException if the journal cannot be opened; the message names the setting to
+     *     correct or the action to take
      */
-    public static Journal open(JournalSettings settings, JournalModeCheck claim)
+    public static Journal open(JournalSettings settings, JournalModeCheck mode)
             throws JournalException {
-        claim.check(settings);
-        var connector = JournalDataSource.of(settings);
-        var connection = connector.connect();
+        mode.check(settings);
+        var dataSource = JournalDataSource.of(settings);
+        var connection = dataSource.connect();
         try {
-            Schema.migrate(connector);
-            return new Journal(connector, JournalLock.take(connector, connection, claim), claim);
+            JournalSchema.migrate(dataSource);
+            return new Journal(dataSource, JournalLock.acquire(dataSource, connection, mode), mode);
         } catch (JournalException | RuntimeException failed) {
-            leave(connection, failed);
+            closeAfterFailure(connection, failed);
             throw failed;
         }
     }
 
-    private static void leave(Connection connection, Exception failed) {
+    private static void closeAfterFailure(Connection connection, Exception failed) {
         try {
             connection.close();
         } catch (SQLException unclosed) {
@@ -71,10 +76,11 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Returns the Akka configuration for persisting events in this journal. The configuration contains the database password.
+     * Returns the Akka configuration for persisting events in this journal. The configuration
+     * contains the database password.
      */
     public Config settings() {
-        var dialect = connector.dialect();
+        var dialect = dataSource.dialect();
         var slick = "akka-persistence-jdbc.shared-databases.slick.";
         return ConfigFactory.parseMap(
                         Map.of(
@@ -83,24 +89,22 @@ public final class Journal implements AutoCloseable {
                                 slick + "db.driver",
                                 dialect.driver,
                                 slick + "db.url",
-                                connector.url(),
+                                dataSource.url(),
                                 slick + "db.user",
-                                connector.user(),
+                                dataSource.user(),
                                 slick + "db.password",
-                                connector.password(),
+                                dataSource.password(),
                                 // H2 commits serially, so a single writer batches all waiting
                                 // events into the next commit.
                                 "jdbc-journal.parallelism",
-                                connector.settings() instanceof JournalSettings.H2 ? 1 : 8,
+                                dataSource.settings() instanceof JournalSettings.H2 ? 1 : 8,
                                 "akka.projection.jdbc.dialect",
                                 dialect.projectionDialect),
-                        "journal " + connector)
+                        "journal " + dataSource)
                 .withFallback(ConfigFactory.parseResources(Journal.class, "journal.conf"));
     }
 
-    /**
-     * Returns a pool of four auto-commit connections for queries and projections.
-     */
+    /** Returns a pool of four auto-commit connections for queries and projections. */
     public DataSource reads() {
         return reads;
     }
@@ -113,54 +117,58 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Starts a database transaction for a projection. If no connection is available, this method throws and the projection retries.
+     * Starts a database transaction for a projection. If no connection is available, this method
+     * throws and the projection retries.
      */
     public JournalSession session() {
         try {
             return new JournalSession(reads.getConnection());
         } catch (SQLException unreachable) {
-            throw new IllegalStateException("failed to connect to the journal database " + connector, unreachable);
+            throw new IllegalStateException(
+                    "failed to connect to the journal database " + dataSource, unreachable);
         }
     }
 
     /**
-     * Returns the directory of the H2 file if H2 has closed it, which happens permanently after a failed write. Returns null if the file is open, and always for PostgreSQL, which recovers by itself. Not thread-safe.
+     * Returns the directory of the H2 file if H2 has closed it, which happens permanently after a
+     * failed write. Returns null if the file is open, and always for PostgreSQL, which recovers by
+     * itself. Not thread-safe.
      */
     public @Nullable Path closedFile() {
-        if (!(connector.settings() instanceof JournalSettings.H2 file)) {
+        if (!(dataSource.settings() instanceof JournalSettings.H2 file)) {
             return null;
         }
         try {
-            seat.touch();
+            lock.checkReadable();
             return null;
         } catch (SQLException closed) {
-            return left || !DatabaseFaults.isClosed(closed) ? null : file.folder();
+            return isClosed || !DatabaseErrors.isClosed(closed) ? null : file.directory();
         }
     }
 
     @Override
     public void close() throws JournalException {
-        left = true;
+        isClosed = true;
         if (exports != null) {
             exports.close();
         }
         reads.close();
-        seat.close();
+        lock.close();
     }
 
     @Override
     public String toString() {
-        return connector.toString();
+        return dataSource.toString();
     }
 
-    private static HikariDataSource pool(JournalDataSource connector) {
+    private static HikariDataSource pool(JournalDataSource dataSource) {
         var config = new HikariConfig();
         config.setPoolName("reads");
-        config.setDriverClassName(connector.dialect().driver);
-        config.setJdbcUrl(connector.url());
-        config.setUsername(connector.user());
-        config.setPassword(connector.password());
-        config.setMaximumPoolSize(READERS);
+        config.setDriverClassName(dataSource.dialect().driver);
+        config.setJdbcUrl(dataSource.url());
+        config.setUsername(dataSource.user());
+        config.setPassword(dataSource.password());
+        config.setMaximumPoolSize(READ_POOL_SIZE);
         config.setMinimumIdle(0);
         config.setConnectionTimeout(5_000);
         config.setInitializationFailTimeout(-1);

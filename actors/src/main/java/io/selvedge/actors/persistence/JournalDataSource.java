@@ -19,17 +19,22 @@ import java.util.stream.Collectors;
 import org.h2.engine.Constants;
 
 /**
- * The JDBC connection parameters of a journal database. {@code toString} never includes the password.
+ * The JDBC connection parameters of a journal database. {@code toString} never includes the
+ * password.
  */
 record JournalDataSource(
         JournalSettings settings, Dialect dialect, String url, String user, String password) {
     /**
-     * The PostgreSQL option that aborts idle transactions. If a cloud node freezes or fails during a transaction, it holds the lock on an event's sequence number, which would block the entity's next owner.
+     * The PostgreSQL option that aborts idle transactions. If a cloud node freezes or fails during
+     * a transaction, it holds the lock on an event's sequence number, which would block the
+     * entity's next owner.
      */
-    private static final String GIVE_UP_LOCKS = "-c idle_in_transaction_session_timeout=5s";
+    private static final String IDLE_TRANSACTION_OPTION =
+            "-c idle_in_transaction_session_timeout=5s";
 
     /**
-     * The settings that differ between H2 and PostgreSQL, for each library that accesses the journal.
+     * The settings that differ between H2 and PostgreSQL, for each library that accesses the
+     * journal.
      */
     enum Dialect {
         H2(
@@ -53,33 +58,36 @@ record JournalDataSource(
         final String projectionDialect;
 
         /**
-         * The SQL statement that sets the ordering number of the next event. The caller appends the number.
+         * The SQL statement that sets the ordering number of the next event. The caller appends the
+         * number.
          */
-        final String orderingFrom;
+        final String restartOrderingSql;
 
         /**
-         * The transaction isolation level that provides a consistent snapshot without phantom reads.
+         * The transaction isolation level that provides a consistent snapshot without phantom
+         * reads.
          */
         final int snapshotIsolation;
 
         Dialect(
-                String folder,
+                String directory,
                 String driver,
                 String slickProfile,
                 String projectionDialect,
-                String orderingFrom,
+                String restartOrderingSql,
                 int snapshotIsolation) {
-            this.migrations = "classpath:io/selvedge/actors/persistence/" + folder;
+            this.migrations = "classpath:io/selvedge/actors/persistence/" + directory;
             this.driver = driver;
             this.slickProfile = slickProfile;
             this.projectionDialect = projectionDialect;
-            this.orderingFrom = orderingFrom;
+            this.restartOrderingSql = restartOrderingSql;
             this.snapshotIsolation = snapshotIsolation;
         }
     }
 
     /**
-     * Creates the connection parameters. This also creates the directory of an H2 file, or reads the password file for PostgreSQL.
+     * Creates the connection parameters. This also creates the directory of an H2 file, or reads
+     * the password file for PostgreSQL.
      */
     static JournalDataSource of(JournalSettings settings) throws JournalException {
         return switch (settings) {
@@ -98,7 +106,7 @@ record JournalDataSource(
         try {
             return DriverManager.getConnection(url, user, password);
         } catch (SQLException failed) {
-            throw DatabaseFaults.explain(settings, failed);
+            throw DatabaseErrors.explain(settings, failed);
         }
     }
 
@@ -111,14 +119,15 @@ record JournalDataSource(
         FsyncFilePath.register();
         try {
             Files.createDirectories(
-                    file.folder(),
+                    file.directory(),
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
-            SecretFile.requirePrivate(SecretFile.reclaim(file.folder()));
+            SecretFile.requirePrivate(SecretFile.makePrivate(file.directory()));
         } catch (IOException failed) {
             throw new JournalException(
                     "%s: cannot use directory %s: %s"
-                            .formatted(JournalSettings.FIELD, file.folder(), failed.getMessage()),
+                            .formatted(
+                                    JournalSettings.FIELD, file.directory(), failed.getMessage()),
                     failed);
         }
         // WRITE_DELAY=0 writes a commit before it returns instead of half a second later. The async
@@ -126,7 +135,7 @@ record JournalDataSource(
         // DATABASE_TO_UPPER=FALSE is needed because the Akka plugin quotes some lower-case names.
         var url =
                 "jdbc:h2:%s:async:%s;WRITE_DELAY=0;DATABASE_TO_UPPER=FALSE;DB_CLOSE_ON_EXIT=FALSE"
-                        .formatted(FsyncFilePath.SCHEME, file.folder().resolve("journal"));
+                        .formatted(FsyncFilePath.SCHEME, file.directory().resolve("journal"));
         return new JournalDataSource(file, Dialect.H2, url, "", "");
     }
 
@@ -143,7 +152,7 @@ record JournalDataSource(
                 + "&sslfactory="
                 + Tls13SocketFactory.class.getName()
                 + "&options="
-                + URLEncoder.encode(GIVE_UP_LOCKS, StandardCharsets.UTF_8)
+                + URLEncoder.encode(IDLE_TRANSACTION_OPTION, StandardCharsets.UTF_8)
                 + options;
     }
 
@@ -156,13 +165,14 @@ record JournalDataSource(
             return SecretFile.text(file);
         } catch (FileSystemException unreadable) {
             throw new JournalException(
-                    ("%s: cannot read password file %s: make sure that it is" + " readable and contains the password for %s")
+                    ("%s: cannot read password file %s: make sure that it is"
+                                    + " readable and contains the password for %s")
                             .formatted(JournalSettings.PASSWORD_FIELD, file, server),
                     unreadable);
-        } catch (IOException refused) {
+        } catch (IOException invalid) {
             throw new JournalException(
-                    "%s: %s".formatted(JournalSettings.PASSWORD_FIELD, refused.getMessage()),
-                    refused);
+                    "%s: %s".formatted(JournalSettings.PASSWORD_FIELD, invalid.getMessage()),
+                    invalid);
         }
     }
 }

@@ -5,7 +5,8 @@ package io.selvedge.actors.persistence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when the authority's journal cannot be used. The message names the relevant setting and the fix.
+ * Thrown when the authority's journal cannot be used. The message names the relevant setting and
+ * the fix.
  */
 public final class JournalException extends Exception {
     private final boolean inUse;
@@ -24,7 +25,8 @@ public final class JournalException extends Exception {
     }
 
     /**
-     * Returns whether another running node is using the journal, in which case a retry succeeds after that node stops.
+     * Returns whether another running node is using the journal, in which case a retry succeeds
+     * after that node stops.
      */
     public boolean isInUse() {
         return inUse;

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
-import io.selvedge.actors.backup.Row;
-import io.selvedge.actors.backup.Row.Content;
-import io.selvedge.actors.backup.Row.Event;
-import io.selvedge.actors.backup.Row.Snapshot;
-import io.selvedge.actors.backup.Rows;
+import io.selvedge.actors.backup.BackupRow;
+import io.selvedge.actors.backup.BackupRow.Content;
+import io.selvedge.actors.backup.BackupRow.Event;
+import io.selvedge.actors.backup.BackupRow.Snapshot;
+import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
 import java.sql.Connection;
@@ -23,13 +23,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a consistent snapshot of a journal for a backup: all events in order, followed by the latest snapshot of each entity. Rows are read in pages within one transaction, which the caller must end.
+ * Reads a consistent snapshot of a journal for a backup: all events in order, followed by the
+ * latest snapshot of each entity. Rows are read in pages within one transaction, which the caller
+ * must end.
  */
-final class JournalExporter implements Rows {
-    private static final int PAGE = 500;
+final class JournalExporter implements BackupRowSource {
+    private static final int PAGE_SIZE = 500;
 
     private final Connection connection;
-    private final Deque<Row> page = new ArrayDeque<>();
+    private final Deque<BackupRow> page = new ArrayDeque<>();
     private long ordering = Long.MIN_VALUE;
     private @Nullable String entity;
 
@@ -38,7 +40,7 @@ final class JournalExporter implements Rows {
     }
 
     @Override
-    public @Nullable Row next() throws IOException {
+    public @Nullable BackupRow next() throws IOException {
         try {
             if (page.isEmpty() && entity == null) {
                 readEvents();
@@ -53,7 +55,9 @@ final class JournalExporter implements Rows {
     }
 
     private void readEvents() throws SQLException {
-        var sql = "SELECT * FROM event_journal WHERE ordering > ? ORDER BY ordering LIMIT " + PAGE;
+        var sql =
+                "SELECT * FROM event_journal WHERE ordering > ? ORDER BY ordering LIMIT "
+                        + PAGE_SIZE;
         long from = ordering;
         var events =
                 Sql.query(
@@ -81,7 +85,7 @@ final class JournalExporter implements Rows {
                 "SELECT * FROM snapshot s WHERE persistence_id > ? AND sequence_number = (SELECT"
                         + " max(sequence_number) FROM snapshot n WHERE n.persistence_id ="
                         + " s.persistence_id) ORDER BY persistence_id LIMIT "
-                        + PAGE;
+                        + PAGE_SIZE;
         var after = entity == null ? "" : entity;
         var snapshots = Sql.query(connection, sql, JournalExporter::snapshot, after);
         page.addAll(snapshots);

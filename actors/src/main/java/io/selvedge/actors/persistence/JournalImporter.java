@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
-import io.selvedge.actors.backup.Row;
-import io.selvedge.actors.backup.Row.Content;
-import io.selvedge.actors.backup.Row.Event;
-import io.selvedge.actors.backup.Row.Snapshot;
-import io.selvedge.actors.backup.Rows;
+import io.selvedge.actors.backup.BackupRow;
+import io.selvedge.actors.backup.BackupRow.Content;
+import io.selvedge.actors.backup.BackupRow.Event;
+import io.selvedge.actors.backup.BackupRow.Snapshot;
+import io.selvedge.actors.backup.BackupRowSource;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -15,10 +15,12 @@ import java.sql.Types;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inserts backup rows into an empty journal within the caller's transaction. Events get new ordering numbers that start at 1 and have no gaps, so projections of this journal must restart from the beginning.
+ * Inserts backup rows into an empty journal within the caller's transaction. Events get new
+ * ordering numbers that start at 1 and have no gaps, so projections of this journal must restart
+ * from the beginning.
  */
 final class JournalImporter implements AutoCloseable {
-    private static final int BATCH = 500;
+    private static final int BATCH_SIZE = 500;
     private static final String EVENT =
             "INSERT INTO event_journal (ordering, persistence_id, sequence_number, deleted, writer,"
                     + " write_timestamp, adapter_manifest, event_ser_id, event_ser_manifest,"
@@ -46,22 +48,20 @@ final class JournalImporter implements AutoCloseable {
         this.snapshot = connection.prepareStatement(SNAPSHOT);
     }
 
-    /**
-     * Inserts all rows and returns their number.
-     */
-    long put(Rows all) throws SQLException, IOException {
+    /** Inserts all rows and returns their number. */
+    long put(BackupRowSource all) throws SQLException, IOException {
         for (var row = all.next(); row != null; row = all.next()) {
             put(row);
-            if (++rows % BATCH == 0) {
+            if (++rows % BATCH_SIZE == 0) {
                 flush();
             }
         }
         flush();
-        restart();
+        restartOrdering();
         return rows;
     }
 
-    private void put(Row row) throws SQLException {
+    private void put(BackupRow row) throws SQLException {
         switch (row) {
             case Event put -> {
                 event.setLong(1, ++ordering);
@@ -107,11 +107,12 @@ final class JournalImporter implements AutoCloseable {
     }
 
     /**
-     * Resets the journal's ordering sequence, so that new events are ordered after the imported events.
+     * Resets the journal's ordering sequence, so that new events are ordered after the imported
+     * events.
      */
-    private void restart() throws SQLException {
+    private void restartOrdering() throws SQLException {
         try (var statement = connection.createStatement()) {
-            statement.execute(dialect.orderingFrom + (ordering + 1));
+            statement.execute(dialect.restartOrderingSql + (ordering + 1));
         }
     }
 

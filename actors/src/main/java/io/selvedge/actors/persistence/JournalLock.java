@@ -8,15 +8,16 @@ import java.sql.Timestamp;
 import java.time.Instant;
 
 /**
- * A cloud node's lock on the journal. The lock is tied to a dedicated connection, so the database releases it if the node fails. A single cloud node locks the journal exclusively, and the nodes of a cluster share the lock.
+ * A cloud node's lock on the journal. The lock is tied to a dedicated connection, so the database
+ * releases it if the node fails. A single cloud node locks the journal exclusively, and the nodes
+ * of a cluster share the lock.
  *
- * <p>This lock does not prevent two nodes from writing events for the same entity. The primary key of the journal table does that.
+ * <p>This lock does not prevent two nodes from writing events for the same entity. The primary key
+ * of the journal table does that.
  */
 final class JournalLock implements AutoCloseable {
-    /**
-     * The id of the PostgreSQL advisory lock. H2 uses a file lock instead.
-     */
-    private static final long LOCK = 0x5E1_7ED6EL;
+    /** The id of the PostgreSQL advisory lock. H2 uses a file lock instead. */
+    private static final long LOCK_ID = 0x5E1_7ED6EL;
 
     private final Connection connection;
 
@@ -25,25 +26,26 @@ final class JournalLock implements AutoCloseable {
     }
 
     /**
-     * Acquires the journal lock. The lock takes ownership of the connection, and closes it if this method throws.
+     * Acquires the journal lock. The lock takes ownership of the connection, and closes it if this
+     * method throws.
      */
-    static JournalLock take(
-            JournalDataSource connector, Connection connection, JournalModeCheck claim)
+    static JournalLock acquire(
+            JournalDataSource dataSource, Connection connection, JournalModeCheck mode)
             throws JournalException {
-        var seat = new JournalLock(connection);
+        var journalLock = new JournalLock(connection);
         try {
-            if (connector.dialect() == JournalDataSource.Dialect.POSTGRESQL) {
-                seat.lock(connector, claim);
+            if (dataSource.dialect() == JournalDataSource.Dialect.POSTGRESQL) {
+                journalLock.lock(dataSource, mode);
             }
-            seat.requireFabric(connector, claim);
-            seat.sign(claim);
-            return seat;
+            journalLock.requireFabric(dataSource, mode);
+            journalLock.registerNode(mode);
+            return journalLock;
         } catch (SQLException failed) {
-            seat.close();
-            throw DatabaseFaults.explain(connector.settings(), failed);
-        } catch (JournalException refused) {
-            seat.close();
-            throw refused;
+            journalLock.close();
+            throw DatabaseErrors.explain(dataSource.settings(), failed);
+        } catch (JournalException rejected) {
+            journalLock.close();
+            throw rejected;
         }
     }
 
@@ -52,20 +54,22 @@ final class JournalLock implements AutoCloseable {
         try {
             connection.close();
         } catch (SQLException failed) {
-            throw new JournalException("failed to release the journal lock: " + failed.getMessage(), failed);
+            throw new JournalException(
+                    "failed to release the journal lock: " + failed.getMessage(), failed);
         }
     }
 
     /**
-     * Checks that the database is readable, with a query that cannot be answered from a result cache.
+     * Checks that the database is readable, with a query that cannot be answered from a result
+     * cache.
      */
-    void touch() throws SQLException {
+    void checkReadable() throws SQLException {
         try (var statement = connection.createStatement()) {
             statement.execute("SELECT fabric, RANDOM() FROM authority");
         }
     }
 
-    private void lock(JournalDataSource connector, JournalModeCheck claim)
+    private void lock(JournalDataSource dataSource, JournalModeCheck mode)
             throws SQLException, JournalException {
         try (var statement = connection.createStatement()) {
             // Detect a failed host within 20 s instead of PostgreSQL's default of two hours.
@@ -73,46 +77,52 @@ final class JournalLock implements AutoCloseable {
             statement.execute("SET tcp_keepalives_interval = 5");
             statement.execute("SET tcp_keepalives_count = 3");
         }
-        var function = claim.isAlone() ? "pg_try_advisory_lock" : "pg_try_advisory_lock_shared";
+        var function = mode.isAlone() ? "pg_try_advisory_lock" : "pg_try_advisory_lock_shared";
         var sql = "SELECT " + function + "(?)";
-        if (!Sql.query(connection, sql, row -> row.getBoolean(1), LOCK).contains(true)) {
-            throw refused(connector, claim);
+        if (!Sql.query(connection, sql, row -> row.getBoolean(1), LOCK_ID).contains(true)) {
+            throw lockConflict(dataSource, mode);
         }
     }
 
-    private JournalException refused(JournalDataSource connector, JournalModeCheck claim)
+    private JournalException lockConflict(JournalDataSource dataSource, JournalModeCheck mode)
             throws SQLException {
         var sql = "SELECT node FROM authority_seat WHERE alone = ? AND node <> ? ORDER BY node";
         var holders =
-                Sql.query(connection, sql, row -> row.getString(1), !claim.isAlone(), claim.node());
+                Sql.query(connection, sql, row -> row.getString(1), !mode.isAlone(), mode.node());
         var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
         return new JournalException(
-                (claim.isAlone()
-                                ? "%s: %s is in use by %s, but %s is configured as" + " the only cloud node: declare at least three cloud" + " nodes, or stop the other nodes"
-                                : "%s: %s is locked by %s, which runs as the only" + " cloud node, so %s cannot share it: declare all" + " cloud nodes, then restart the node that holds the" + " lock")
-                        .formatted(JournalSettings.FIELD, connector, names, claim.node()),
+                (mode.isAlone()
+                                ? "%s: %s is in use by %s, but %s is configured as"
+                                        + " the only cloud node: declare at least three cloud"
+                                        + " nodes, or stop the other nodes"
+                                : "%s: %s is locked by %s, which runs as the only"
+                                        + " cloud node, so %s cannot share it: declare all"
+                                        + " cloud nodes, then restart the node that holds the"
+                                        + " lock")
+                        .formatted(JournalSettings.FIELD, dataSource, names, mode.node()),
                 null,
                 true);
     }
 
-    private void requireFabric(JournalDataSource connector, JournalModeCheck claim)
+    private void requireFabric(JournalDataSource dataSource, JournalModeCheck mode)
             throws SQLException, JournalException {
         Sql.update(
                 connection,
                 "INSERT INTO authority (fabric) SELECT ? WHERE NOT EXISTS (SELECT 1 FROM authority)",
-                claim.fabric());
+                mode.fabric());
         var sql = "SELECT fabric FROM authority";
         var owner = Sql.query(connection, sql, row -> row.getString(1)).getFirst();
-        if (!owner.equals(claim.fabric())) {
+        if (!owner.equals(mode.fabric())) {
             throw new JournalException(
-                    ("%s: %s belongs to fabric '%s', not to '%s': use a separate" + " database for each fabric")
-                            .formatted(JournalSettings.FIELD, connector, owner, claim.fabric()));
+                    ("%s: %s belongs to fabric '%s', not to '%s': use a separate"
+                                    + " database for each fabric")
+                            .formatted(JournalSettings.FIELD, dataSource, owner, mode.fabric()));
         }
     }
 
-    private void sign(JournalModeCheck claim) throws SQLException {
-        Sql.update(connection, "DELETE FROM authority_seat WHERE node = ?", claim.node());
+    private void registerNode(JournalModeCheck mode) throws SQLException {
+        Sql.update(connection, "DELETE FROM authority_seat WHERE node = ?", mode.node());
         var sql = "INSERT INTO authority_seat (node, alone, taken) VALUES (?, ?, ?)";
-        Sql.update(connection, sql, claim.node(), claim.isAlone(), Timestamp.from(Instant.now()));
+        Sql.update(connection, sql, mode.node(), mode.isAlone(), Timestamp.from(Instant.now()));
     }
 }

@@ -8,7 +8,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * A database transaction of an Akka projection, in which the projection's writes and its offset commit together.
+ * A database transaction of an Akka projection, in which the projection's writes and its offset
+ * commit together.
  */
 public final class JournalSession implements JdbcSession {
     private final Connection connection;

@@ -12,28 +12,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The location of the authority's journal database, parsed from the setting {@value #FIELD}.
- */
+/** The location of the authority's journal database, parsed from the setting {@value #FIELD}. */
 public sealed interface JournalSettings {
     String FIELD = "selvedge.node.authority.journal";
     String PASSWORD_FIELD = "selvedge.node.authority.password-file";
 
-    /**
-     * A journal in an embedded H2 file, which only one cloud node can use.
-     */
-    record H2(Path folder) implements JournalSettings {
+    /** A journal in an embedded H2 file, which only one cloud node can use. */
+    record H2(Path directory) implements JournalSettings {
         @Override
         public String toString() {
-            return "h2:" + folder;
+            return "h2:" + directory;
         }
     }
 
     /**
      * A journal on a PostgreSQL server, used by one cloud node or shared by at least three.
      *
-     * @param options the JDBC driver options, such as {@code sslmode}, {@code sslrootcert} and {@code currentSchema}
-     * @param passwordFile the file from which the password is read when connecting, or null if the server requires no password
+     * @param options the JDBC driver options, such as {@code sslmode}, {@code sslrootcert} and
+     *     {@code currentSchema}
+     * @param passwordFile the file from which the password is read when connecting, or null if the
+     *     server requires no password
      */
     record PostgreSql(
             String host,
@@ -51,14 +49,17 @@ public sealed interface JournalSettings {
             for (var name : options.keySet()) {
                 require(
                         OPTIONS.contains(name),
-                        ("has the unknown parameter '%s'; the supported parameters" + " are user, %s")
+                        ("has the unknown parameter '%s'; the supported parameters"
+                                        + " are user, %s")
                                 .formatted(name, String.join(", ", OPTIONS)));
             }
             if (!isLoopback(host)) {
                 var mode = options.computeIfAbsent("sslmode", _ -> "verify-full");
                 require(
                         Set.of("verify-full", "verify-ca").contains(mode),
-                        ("has sslmode=%s, which does not verify the server's" + " identity; for a remote server, use sslmode=verify-full" + " with sslrootcert=<path of the server's CA certificate>")
+                        ("has sslmode=%s, which does not verify the server's"
+                                        + " identity; for a remote server, use sslmode=verify-full"
+                                        + " with sslrootcert=<path of the server's CA certificate>")
                                 .formatted(mode));
             }
         }
@@ -72,7 +73,8 @@ public sealed interface JournalSettings {
     /**
      * Parses the journal setting.
      *
-     * @param journal {@code h2}, {@code h2:<directory>} or {@code postgresql://host[:port]/database?user=name[&sslrootcert=file]}
+     * @param journal {@code h2}, {@code h2:<directory>} or {@code
+     *     postgresql://host[:port]/database?user=name[&sslrootcert=file]}
      * @param passwordFile the path of the password file, or blank for none
      * @param dataDir the directory under which the journal is stored if {@code h2} has no directory
      * @throws IllegalArgumentException if the setting is invalid; the message explains the fix
@@ -81,15 +83,18 @@ public sealed interface JournalSettings {
         if (journal.equals("h2") || journal.startsWith("h2:")) {
             require(
                     passwordFile.isBlank(),
-                    "specifies an H2 file, which has no password: leave " + PASSWORD_FIELD + " empty");
-            var folder = journal.substring(Math.min(3, journal.length())).strip();
+                    "specifies an H2 file, which has no password: leave "
+                            + PASSWORD_FIELD
+                            + " empty");
+            var directory = journal.substring(Math.min(3, journal.length())).strip();
             return new H2(
-                    (folder.isEmpty() ? dataDir.resolve("journal") : Path.of(folder))
+                    (directory.isEmpty() ? dataDir.resolve("journal") : Path.of(directory))
                             .toAbsolutePath());
         }
         require(
                 journal.startsWith("postgresql://"),
-                ("is '%s', but must be h2, h2:<directory> or" + " postgresql://host:port/database?user=name")
+                ("is '%s', but must be h2, h2:<directory> or"
+                                + " postgresql://host:port/database?user=name")
                         .formatted(journal));
         return postgreSql(journal, passwordFile.isBlank() ? null : Path.of(passwordFile));
     }
@@ -98,13 +103,15 @@ public sealed interface JournalSettings {
         URI uri;
         try {
             uri = new URI(journal);
-        } catch (URISyntaxException wrong) {
-            throw new IllegalArgumentException(FIELD + " " + wrong.getMessage(), wrong);
+        } catch (URISyntaxException invalid) {
+            throw new IllegalArgumentException(FIELD + " " + invalid.getMessage(), invalid);
         }
         var options = query(uri);
         require(
                 uri.getUserInfo() == null && !options.containsKey("password"),
-                "must not contain a password; store the password in a file with" + " mode 600 and specify that file in " + PASSWORD_FIELD);
+                "must not contain a password; store the password in a file with"
+                        + " mode 600 and specify that file in "
+                        + PASSWORD_FIELD);
         var user = options.getOrDefault("user", "");
         options.remove("user");
         var database = uri.getPath() == null ? "" : uri.getPath().replaceFirst("^/", "");
@@ -133,7 +140,7 @@ public sealed interface JournalSettings {
         try {
             var literal = host.replaceAll("^\\[|]$", "");
             return IpAddress.parse(literal).toInetAddress().isLoopbackAddress();
-        } catch (IllegalArgumentException aName) {
+        } catch (IllegalArgumentException notAnAddress) {
             return false;
         }
     }

@@ -9,13 +9,9 @@ import javax.net.ssl.SSLSocket;
 import org.postgresql.ssl.LibPQFactory;
 import org.postgresql.util.PSQLException;
 
-/**
- * The PostgreSQL driver's standard TLS socket factory, restricted to TLS 1.3.
- */
+/** The PostgreSQL driver's standard TLS socket factory, restricted to TLS 1.3. */
 public final class Tls13SocketFactory extends LibPQFactory {
-    /**
-     * Creates the socket factory. The PostgreSQL driver calls this constructor by reflection.
-     */
+    /** Creates the socket factory. The PostgreSQL driver calls this constructor by reflection. */
     public Tls13SocketFactory(Properties options) throws PSQLException {
         super(options);
     }

@@ -20,11 +20,13 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * The records that one entity has published, with the latest version for each slot. Immutable. The component names are stored in journal snapshots.
+ * The records that one entity has published, with the latest version for each slot. Immutable. The
+ * component names are stored in journal snapshots.
  *
  * @param epoch the epoch of the next record to publish
  * @param sequence the highest sequence number used in any slot of the entity
- * @param found the highest epoch of any record that was recovered from the fabric after a journal restore; nothing is published until the authority's epoch is higher
+ * @param found the highest epoch of any record that was recovered from the fabric after a journal
+ *     restore; nothing is published until the authority's epoch is higher
  * @param records the latest records, keyed by type and subject
  */
 public record PublicationState(
@@ -32,18 +34,20 @@ public record PublicationState(
     public static final PublicationState EMPTY = new PublicationState(0, 0, 0, TreePMap.empty());
 
     /**
-     * Returns whether the fabric may contain record versions that this journal does not know. If so, the entity must not publish until a higher epoch starts.
+     * Returns whether the fabric may contain record versions that this journal does not know. If
+     * so, the entity must not publish until a higher epoch starts.
      */
     @JsonIgnore
-    public boolean isBehind() {
+    public boolean isStale() {
         return found >= epoch;
     }
 
     /**
-     * Returns whether a command with the given intent version may be accepted. Its epoch must be at least the current epoch, and higher than the epoch of any recovered record.
+     * Returns whether a command with the given intent version may be accepted. Its epoch must be at
+     * least the current epoch, and higher than the epoch of any recovered record.
      */
-    public boolean heeds(IntentVersion mandate) {
-        return mandate.epoch() > found && mandate.epoch() >= epoch;
+    public boolean accepts(IntentVersion intent) {
+        return intent.epoch() > found && intent.epoch() >= epoch;
     }
 
     public PublicationState inEpoch(long next) {
@@ -51,29 +55,31 @@ public record PublicationState(
     }
 
     /**
-     * Returns the state after publishing a record. Throws an exception if the record's version does not follow the last version in this epoch, which indicates a corrupt journal.
+     * Returns the state after publishing a record. Throws an exception if the record's version does
+     * not follow the last version in this epoch, which indicates a corrupt journal.
      */
     public PublicationState with(SignedRecord record) {
         var version = record.version();
         if (version.epoch() != epoch || version.sequence() <= sequence) {
             throw new IllegalArgumentException(
-                    ("corrupt journal: record version does not follow %d.%d in the" + " same epoch: %s").formatted(epoch, sequence, record));
+                    ("corrupt journal: record version does not follow %d.%d in the"
+                                    + " same epoch: %s")
+                            .formatted(epoch, sequence, record));
         }
         return new PublicationState(
                 epoch, version.sequence(), found, records.plus(key(record), record));
     }
 
     /**
-     * Returns whether a record from the fabric is missing from this journal or is newer than the journaled version.
+     * Returns whether a record from the fabric is missing from this journal or is newer than the
+     * journaled version.
      */
     public boolean lacks(SignedRecord record) {
         var known = records.get(key(record));
         return known == null || known.version().compareTo(record.version()) < 0;
     }
 
-    /**
-     * Returns the state after recovering a record that the journal had lost.
-     */
+    /** Returns the state after recovering a record that the journal had lost. */
     public PublicationState recovered(SignedRecord record) {
         var version = record.version();
         return new PublicationState(
@@ -88,29 +94,29 @@ public record PublicationState(
     }
 
     /**
-     * Returns the payload of the latest record in a slot, even if it is from an earlier epoch, or null if there is none.
+     * Returns the payload of the latest record in a slot, even if it is from an earlier epoch, or
+     * null if there is none.
      */
     public @Nullable Payload payload(RecordType type, Subject subject) {
         return Optional.ofNullable(record(type, subject))
-                .flatMap(SignedRecord::statement)
+                .flatMap(SignedRecord::decode)
                 .map(DecodedRecord::payload)
                 .orElse(null);
     }
 
     /**
-     * Returns whether a record in the entity's own scope is live, which means that the roster has not deleted it. The roster must have only one slice.
+     * Returns whether a record in the entity's own scope is live, which means that the roster has
+     * not deleted it. The roster must have only one slice.
      */
-    public boolean lives(SignedRecord record) {
-        var roster = new Subject(record.header().subject().cluster(), Publication.ROSTER);
-        return !(payload(RecordType.ROSTER, roster) instanceof Roster says)
-                || record.header().publication() > says.publication()
-                || says.live()
+    public boolean isLive(SignedRecord record) {
+        var roster = new Subject(record.header().subject().cluster(), PublicationBuilder.ROSTER);
+        return !(payload(RecordType.ROSTER, roster) instanceof Roster current)
+                || record.header().publication() > current.publication()
+                || current.live()
                         .contains(Rosters.hash(record.header().type(), record.header().subject()));
     }
 
-    /**
-     * Returns whether this entity has published a revocation of the given key.
-     */
+    /** Returns whether this entity has published a revocation of the given key. */
     public boolean isRevoked(RecordKey key) {
         return records.values().stream()
                 .anyMatch(record ->
@@ -118,22 +124,23 @@ public record PublicationState(
                                 && record.header()
                                         .subject()
                                         .uid()
-                                        .equals(Publication.KEY + key.hex()));
+                                        .equals(PublicationBuilder.KEY_PREFIX + key.hex()));
     }
 
     /**
-     * Returns the highest publication number in a scope, or 0 if nothing was published in the scope.
+     * Returns the highest publication number in a scope, or 0 if nothing was published in the
+     * scope.
      */
     long publication(Scope scope) {
         long highest = 0;
         for (var record : records.values()) {
             if (record.scope().equals(scope)) {
-                long spoken =
-                        record.statement()
-                                .map(said -> said.payload() instanceof Roster of ? of : null)
+                long rosterNumber =
+                        record.decode()
+                                .map(decoded -> decoded.payload() instanceof Roster of ? of : null)
                                 .map(Roster::publication)
                                 .orElse(0L);
-                highest = Math.max(highest, Math.max(spoken, record.header().publication()));
+                highest = Math.max(highest, Math.max(rosterNumber, record.header().publication()));
             }
         }
         return highest;

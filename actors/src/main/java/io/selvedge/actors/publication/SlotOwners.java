@@ -15,9 +15,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Maps each record slot to the one entity that may write it. All entities sign with the same key, so this mapping prevents two entities from publishing different payloads with the same version.
+ * Maps each record slot to the one entity that may write it. All entities sign with the same key,
+ * so this mapping prevents two entities from publishing different payloads with the same version.
  *
- * <p>A node or Community writes every record in its own scope, including the roster. A service writes the records about that service. A node also writes the revocations of its own keys in the fabric scope. The Fabric entity writes all other records in the fabric scope.
+ * <p>A node or Community writes every record in its own scope, including the roster. A service
+ * writes the records about that service. A node also writes the revocations of its own keys in the
+ * fabric scope. The Fabric entity writes all other records in the fabric scope.
  */
 public final class SlotOwners {
     private final String cluster;
@@ -34,7 +37,8 @@ public final class SlotOwners {
     }
 
     /**
-     * Creates a mapping for an authority that lost its journal and therefore knows no key owners. All revocations are assigned to the Fabric entity.
+     * Creates a mapping for an authority that lost its journal and therefore knows no key owners.
+     * All revocations are assigned to the Fabric entity.
      */
     public SlotOwners(String cluster) {
         this(cluster, _ -> Optional.empty());
@@ -57,13 +61,13 @@ public final class SlotOwners {
         };
     }
 
-    /**
-     * Returns the key that a revocation slot revokes, or empty for any other slot.
-     */
+    /** Returns the key that a revocation slot revokes, or empty for any other slot. */
     public static Optional<RecordKey> revoked(Slot slot) {
         String uid = slot.subject().uid();
-        return slot.type().equals(RecordType.REVOCATION) && uid.startsWith(Publication.KEY)
-                ? Optional.of(RecordKey.ofHex(uid.substring(Publication.KEY.length())))
+        return slot.type().equals(RecordType.REVOCATION)
+                        && uid.startsWith(PublicationBuilder.KEY_PREFIX)
+                ? Optional.of(
+                        RecordKey.ofHex(uid.substring(PublicationBuilder.KEY_PREFIX.length())))
                 : Optional.empty();
     }
 }

@@ -10,9 +10,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
-/**
- * A command for the entity of a Community or service.
- */
+/** A command for the entity of a Community or service. */
 public sealed interface ResourceCommand extends EntityCommand {
     /** It is wanted so. */
     record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
@@ -32,7 +30,8 @@ public sealed interface ResourceCommand extends EntityCommand {
     record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
 
     /**
-     * Delivers the entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     * Delivers the entity's own records that were found in the fabric, so that it can recover any
+     * that its journal lost.
      */
     record Found(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
         public Found {

@@ -3,15 +3,15 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.publication.Publication;
+import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.actors.publication.PublicationState;
-import io.selvedge.actors.publication.Recovery;
+import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.actors.resource.ResourceState.Removed;
 import io.selvedge.actors.resource.ResourceState.Unknown;
 import io.selvedge.actors.resource.ResourceState.Wanted;
@@ -68,7 +68,7 @@ public abstract sealed class ResourceEntity
     }
 
     @Override
-    public Decision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
+    public EntityDecision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
         if (command.kind() != kind) {
             throw new IllegalArgumentException(
                     "told to the %s %s: %s".formatted(kind, name, command));
@@ -77,21 +77,21 @@ public abstract sealed class ResourceEntity
         switch (command) {
             case ResourceCommand.Declare(var mandate, var wanted) -> {
                 if (isNew(state, mandate) && !isStanding(state, mandate, wanted)) {
-                    step.happen(new ResourceEvent.Declared(mandate, wanted));
+                    step.emit(new ResourceEvent.Declared(mandate, wanted));
                 }
             }
             case ResourceCommand.Remove(_, var mandate) -> {
                 if (isNew(state, mandate) && isToBeRemoved(state, mandate)) {
-                    step.happen(new ResourceEvent.Removed(mandate));
+                    step.emit(new ResourceEvent.Removed(mandate));
                 }
             }
             case ResourceCommand.Found(_, var records) ->
-                    Recovery.lacking(signer.key(), state.published(), records)
-                            .forEach(record -> step.happen(new ResourceEvent.Recovered(record)));
+                    RecordRecovery.missingRecords(signer.key(), state.published(), records)
+                            .forEach(record -> step.emit(new ResourceEvent.Recovered(record)));
         }
         publish(step);
         outstanding(step.state()).forEach(step::send);
-        return step.decision();
+        return step.build();
     }
 
     @Override
@@ -108,16 +108,18 @@ public abstract sealed class ResourceEntity
     }
 
     /**
-     * Returns the notification to the Fabric entity that the journal lost records, until the authority has started a higher epoch.
+     * Returns the notification to the Fabric entity that the journal lost records, until the
+     * authority has started a higher epoch.
      */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {
-        return Recovery.behind(cluster, new EntityId(kind, name), state.published()).stream()
+        return RecordRecovery.recoveryCommand(cluster, new EntityId(kind, name), state.published())
+                .stream()
                 .toList();
     }
 
     @Override
-    public List<SignedRecord> standing(ResourceState state) {
+    public List<SignedRecord> currentRecords(ResourceState state) {
         return List.copyOf(state.published().all());
     }
 
@@ -129,7 +131,7 @@ public abstract sealed class ResourceEntity
     }
 
     private static boolean isNew(ResourceState state, IntentVersion mandate) {
-        return state.published().heeds(mandate) && !mandate.isBefore(state.mandate());
+        return state.published().accepts(mandate) && !mandate.isBefore(state.mandate());
     }
 
     private static boolean isStanding(ResourceState state, IntentVersion mandate, Payload wanted) {
@@ -139,7 +141,8 @@ public abstract sealed class ResourceEntity
     }
 
     /**
-     * Returns whether a removal must be journaled. A resource that was never declared needs no removal, unless records of it were recovered from the fabric.
+     * Returns whether a removal must be journaled. A resource that was never declared needs no
+     * removal, unless records of it were recovered from the fabric.
      */
     private static boolean isToBeRemoved(ResourceState state, IntentVersion mandate) {
         return switch (state) {
@@ -152,7 +155,7 @@ public abstract sealed class ResourceEntity
     private void publish(DecisionBuilder<ResourceEvent, ResourceState> step) {
         var published = step.state().published();
         var scope = exclusiveScope(name);
-        var edition = new Publication(published, signer, cluster, scope);
+        var edition = new PublicationBuilder(published, signer, cluster, scope);
         var subject = new Subject(cluster, scope.toString());
         switch (step.state()) {
             case Unknown _ -> {
@@ -162,11 +165,11 @@ public abstract sealed class ResourceEntity
             case Removed _ -> {
                 var last = tombstone(published.payload(type, subject));
                 if (last != null) {
-                    edition.bury(recordScope(name), subject, last);
+                    edition.publishUnlisted(recordScope(name), subject, last);
                 }
             }
         }
-        edition.records().forEach(record -> step.happen(new ResourceEvent.Published(record)));
+        edition.records().forEach(record -> step.emit(new ResourceEvent.Published(record)));
         edition.problems().forEach(step::warn);
     }
 }

@@ -9,7 +9,8 @@ import io.selvedge.model.Payload;
 import io.selvedge.replication.record.SignedRecord;
 
 /**
- * A journaled event of a Community or service entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ * A journaled event of a Community or service entity. Class and field names are stored in the
+ * journal, so subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
@@ -19,21 +20,15 @@ import io.selvedge.replication.record.SignedRecord;
     @JsonSubTypes.Type(name = "published", value = ResourceEvent.Published.class)
 })
 public sealed interface ResourceEvent {
-    /**
-     * The Community or service was declared, or its desired state changed.
-     */
+    /** The Community or service was declared, or its desired state changed. */
     record Declared(IntentVersion mandate, Payload wanted) implements ResourceEvent {}
 
     /** It is wanted no more. */
     record Removed(IntentVersion mandate) implements ResourceEvent {}
 
-    /**
-     * A record that was missing from a restored journal was recovered from the fabric.
-     */
+    /** A record that was missing from a restored journal was recovered from the fabric. */
     record Recovered(SignedRecord record) implements ResourceEvent {}
 
-    /**
-     * The entity signed a record and published it to the fabric.
-     */
+    /** The entity signed a record and published it to the fabric. */
     record Published(SignedRecord record) implements ResourceEvent {}
 }

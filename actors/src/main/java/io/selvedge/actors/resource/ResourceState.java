@@ -10,7 +10,8 @@ import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Payload;
 
 /**
- * The immutable state of a Community or service entity. Class and field names are stored in snapshots.
+ * The immutable state of a Community or service entity. Class and field names are stored in
+ * snapshots.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
@@ -26,7 +27,8 @@ public sealed interface ResourceState {
     ResourceState with(PublicationState published);
 
     /**
-     * The state of a resource that has never been declared, although records of it may have been recovered.
+     * The state of a resource that has never been declared, although records of it may have been
+     * recovered.
      */
     record Unknown(@JsonProperty("stand") PublicationState published) implements ResourceState {
         @Override
@@ -52,9 +54,7 @@ public sealed interface ResourceState {
         }
     }
 
-    /**
-     * The state of a resource that has been removed from the fabric.
-     */
+    /** The state of a resource that has been removed from the fabric. */
     record Removed(IntentVersion mandate, @JsonProperty("stand") PublicationState published)
             implements ResourceState {
         @Override

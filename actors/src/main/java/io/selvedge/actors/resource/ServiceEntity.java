@@ -35,7 +35,7 @@ public final class ServiceEntity extends ResourceEntity {
     @Override
     @Nullable Payload tombstone(@Nullable Payload last) {
         return last instanceof ServiceSpec spec
-                ? ServiceSpec.gone(spec.namespace(), spec.name())
+                ? ServiceSpec.tombstone(spec.namespace(), spec.name())
                 : null;
     }
 }

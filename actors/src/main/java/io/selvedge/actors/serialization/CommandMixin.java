@@ -10,7 +10,9 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.resource.ResourceCommand;
 
 /**
- * Defines the JSON type names of entity commands. A name must never be reused with a different meaning. For example, older releases still interpret {@code cluster.intend} as a complete intent with all of its nodes.
+ * Defines the JSON type names of entity commands. A name must never be reused with a different
+ * meaning. For example, older releases still interpret {@code cluster.intend} as a complete intent
+ * with all of its nodes.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "command")
 @JsonSubTypes({

@@ -15,10 +15,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Maps the old class names of events and states in existing journals to their current classes. A serializer manifest is the class name at the time the row was written. If you rename or move an event or state interface, add an entry here, and never remove an entry.
+ * Maps the old class names of events and states in existing journals to their current classes. A
+ * serializer manifest is the class name at the time the row was written. If you rename or move an
+ * event or state interface, add an entry here, and never remove an entry.
  */
 public final class ManifestMigration extends JacksonMigration {
-    private static final Map<String, Class<?>> FAMILIES =
+    private static final Map<String, Class<?>> RENAMED_TYPES =
             Map.of(
                     "io.selvedge.actors.cluster.ClusterEvent", FabricEvent.class,
                     "io.selvedge.actors.cluster.ClusterState", FabricState.class,
@@ -29,14 +31,13 @@ public final class ManifestMigration extends JacksonMigration {
                     "io.selvedge.actors.named.NamedEvent", ResourceEvent.class,
                     "io.selvedge.actors.named.NamedState", ResourceState.class);
 
-    /**
-     * Returns the Akka configuration that registers this migration for each old class name.
-     */
+    /** Returns the Akka configuration that registers this migration for each old class name. */
     static Config settings() {
         var names = new HashMap<String, String>();
-        FAMILIES.forEach((former, family) -> {
-            for (var one : family.getPermittedSubclasses()) {
-                names.put(former + "$" + one.getSimpleName(), ManifestMigration.class.getName());
+        RENAMED_TYPES.forEach((oldName, family) -> {
+            for (var subtype : family.getPermittedSubclasses()) {
+                names.put(
+                        oldName + "$" + subtype.getSimpleName(), ManifestMigration.class.getName());
             }
         });
         return ConfigFactory.empty()
@@ -46,7 +47,8 @@ public final class ManifestMigration extends JacksonMigration {
     }
 
     /**
-     * Returns a version that is higher than the implicit version 1 of an unversioned manifest, so that Akka applies this migration.
+     * Returns a version that is higher than the implicit version 1 of an unversioned manifest, so
+     * that Akka applies this migration.
      */
     @Override
     public int currentVersion() {
@@ -54,13 +56,14 @@ public final class ManifestMigration extends JacksonMigration {
     }
 
     @Override
-    public String transformClassName(int fromVersion, String former) {
-        int nested = former.indexOf('$');
-        var family = FAMILIES.get(former.substring(0, nested));
+    public String transformClassName(int fromVersion, String oldName) {
+        int nested = oldName.indexOf('$');
+        var family = RENAMED_TYPES.get(oldName.substring(0, nested));
         if (family == null) {
-            throw new IllegalArgumentException("no migration is defined for serializer manifest " + former);
+            throw new IllegalArgumentException(
+                    "no migration is defined for serializer manifest " + oldName);
         }
-        return family.getName() + former.substring(nested);
+        return family.getName() + oldName.substring(nested);
     }
 
     @Override

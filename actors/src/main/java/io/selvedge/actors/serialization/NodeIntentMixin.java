@@ -9,9 +9,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import java.util.SortedSet;
 
-/**
- * A Jackson mix-in that omits rarely used node fields from events unless they are set.
- */
+/** A Jackson mix-in that omits rarely used node fields from events unless they are set. */
 interface NodeIntentMixin {
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     @JsonSetter(nulls = Nulls.AS_EMPTY)

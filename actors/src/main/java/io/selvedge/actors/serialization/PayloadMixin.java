@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Serializes the payload of a Community or service under a field name that identifies its type, such as {@code "community": {...}}. Field names may be added but never changed. {@link WantedMixin} lists them for deserialization.
+ * Serializes the payload of a Community or service under a field name that identifies its type,
+ * such as {@code "community": {...}}. Field names may be added but never changed. {@link
+ * PayloadAliasMixin} lists them for deserialization.
  */
 final class PayloadMixin {
     static final String COMMUNITY = "community";
@@ -30,9 +32,7 @@ final class PayloadMixin {
 
     private PayloadMixin() {}
 
-    /**
-     * Deserializes a payload as the type that its field name identifies.
-     */
+    /** Deserializes a payload as the type that its field name identifies. */
     static final class Reader extends StdDeserializer<Payload> {
         Reader() {
             super(Payload.class);
@@ -84,8 +84,9 @@ final class PayloadMixin {
                     .filter(each -> each.getValue().isInstance(payload))
                     .map(Map.Entry::getKey)
                     .findFirst()
-                    .orElseThrow(
-                            () -> new IllegalArgumentException("no journal field name is defined for payload " + payload));
+                    .orElseThrow(() ->
+                            new IllegalArgumentException(
+                                    "no journal field name is defined for payload " + payload));
         }
     }
 }

@@ -8,13 +8,11 @@ import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.fabric.NodeDirectory;
 
-/**
- * Defines the JSON type names of the entity queries that cloud nodes exchange.
- */
+/** Defines the JSON type names of the entity queries that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "query")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.From.class),
-    @JsonSubTypes.Type(name = "directory", value = NodeDirectory.Behind.class),
+    @JsonSubTypes.Type(name = "directory", value = NodeDirectory.PageQuery.class),
     @JsonSubTypes.Type(name = "key-holders", value = KeyHolders.Of.class)
 })
 interface QueryMixin {}

@@ -8,9 +8,7 @@ import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.fabric.NodeDirectory;
 
-/**
- * Defines the JSON type names of the query results that cloud nodes exchange.
- */
+/** Defines the JSON type names of the query results that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "result")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.class),

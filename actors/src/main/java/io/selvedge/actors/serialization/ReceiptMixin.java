@@ -6,9 +6,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.report.Receipt;
 
-/**
- * Defines the JSON type names of the report receipts that cloud nodes exchange.
- */
+/** Defines the JSON type names of the report receipts that cloud nodes exchange. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "receipt")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "opened", value = Receipt.Opened.class),

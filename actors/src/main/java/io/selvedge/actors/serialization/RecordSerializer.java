@@ -9,7 +9,8 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 
 /**
- * Serializes a signed record as its bytes. Text formats also get a human-readable description, which is ignored when the record is read.
+ * Serializes a signed record as its bytes. Text formats also get a human-readable description,
+ * which is ignored when the record is read.
  */
 final class RecordSerializer extends StdSerializer<SignedRecord> {
     RecordSerializer() {
@@ -38,7 +39,7 @@ final class RecordSerializer extends StdSerializer<SignedRecord> {
             json.writeNumberField("publication", header.publication());
         }
         json.writeStringField(
-                "says", record.statement().map(said -> said.payload().toString()).orElse("?"));
+                "says", record.decode().map(decoded -> decoded.payload().toString()).orElse("?"));
         json.writeStringField("bytes", record.bytes().hex());
     }
 }

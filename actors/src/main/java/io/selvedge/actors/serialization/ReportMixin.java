@@ -7,7 +7,8 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.model.Report;
 
 /**
- * Defines the JSON type names of node reports in journaled events. Names may be added but never changed.
+ * Defines the JSON type names of node reports in journaled events. Names may be added but never
+ * changed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "report")
 @JsonSubTypes({

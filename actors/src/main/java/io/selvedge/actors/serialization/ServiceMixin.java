@@ -8,13 +8,12 @@ import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.SortedMap;
 
-/**
- * A Jackson mix-in that omits the optional fields of a service from events unless they are set.
- */
+/** A Jackson mix-in that omits the optional fields of a service from events unless they are set. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 interface ServiceMixin {
     /**
-     * A Jackson mix-in that omits the empty attributes of a pod, because pods appear in many events.
+     * A Jackson mix-in that omits the empty attributes of a pod, because pods appear in many
+     * events.
      */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     interface OfTraits {

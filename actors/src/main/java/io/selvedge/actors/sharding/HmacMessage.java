@@ -3,6 +3,7 @@
 package io.selvedge.actors.sharding;
 
 /**
- * Marks the commands and replies that entities exchange between cloud nodes. These messages are authenticated with an HMAC.
+ * Marks the commands and replies that entities exchange between cloud nodes. These messages are
+ * authenticated with an HMAC.
  */
 public interface HmacMessage {}

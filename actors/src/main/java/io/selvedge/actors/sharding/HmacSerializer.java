@@ -15,26 +15,28 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Serializes each {@link HmacMessage} as CBOR, authenticated with HMAC-SHA256 (RFC 2104) under a key that only cloud nodes have. Edges are members of the same Akka cluster and could otherwise send arbitrary commands to entities. A message without a valid HMAC is dropped before it is deserialized.
+ * Serializes each {@link HmacMessage} as CBOR, authenticated with HMAC-SHA256 (RFC 2104) under a
+ * key that only cloud nodes have. Edges are members of the same Akka cluster and could otherwise
+ * send arbitrary commands to entities. A message without a valid HMAC is dropped before it is
+ * deserialized.
  */
 public final class HmacSerializer extends SerializerWithStringManifest {
-    /**
-     * The name of the setting that contains the hex-encoded HMAC key.
-     */
-    static final String KEY = "selvedge.sharding.seal-key";
+    /** The name of the setting that contains the hex-encoded HMAC key. */
+    static final String KEY_SETTING = "selvedge.sharding.seal-key";
 
     private static final String ALGORITHM = "HmacSHA256";
-    private static final int SEAL = 32;
+    private static final int HMAC_SIZE = 32;
 
     private final JacksonCborSerializer inner;
     private final SecretKeySpec key;
 
     /**
-     * Creates the serializer. Akka calls this constructor with the name of the serialization binding.
+     * Creates the serializer. Akka calls this constructor with the name of the serialization
+     * binding.
      */
     public HmacSerializer(ExtendedActorSystem system, String binding) {
         this.inner = new JacksonCborSerializer(system, binding);
-        var hex = system.settings().config().getString(KEY);
+        var hex = system.settings().config().getString(KEY_SETTING);
         this.key = new SecretKeySpec(Bytes.ofHex(hex).toArray(), ALGORITHM);
     }
 
@@ -44,33 +46,35 @@ public final class HmacSerializer extends SerializerWithStringManifest {
     }
 
     @Override
-    public String manifest(Object sent) {
-        return inner.manifest(sent);
+    public String manifest(Object message) {
+        return inner.manifest(message);
     }
 
     @Override
-    public byte[] toBinary(Object sent) {
-        byte[] body = inner.toBinary(sent);
-        byte[] seal = seal(inner.manifest(sent), body);
-        byte[] sealed = Arrays.copyOf(seal, SEAL + body.length);
-        System.arraycopy(body, 0, sealed, SEAL, body.length);
-        return sealed;
+    public byte[] toBinary(Object message) {
+        byte[] body = inner.toBinary(message);
+        byte[] hmac = hmac(inner.manifest(message), body);
+        byte[] bytes = Arrays.copyOf(hmac, HMAC_SIZE + body.length);
+        System.arraycopy(body, 0, bytes, HMAC_SIZE, body.length);
+        return bytes;
     }
 
     @Override
-    public Object fromBinary(byte[] sealed, String manifest) throws NotSerializableException {
-        if (sealed.length < SEAL) {
-            throw new NotSerializableException("rejected a message to an entity: the HMAC is missing");
+    public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
+        if (bytes.length < HMAC_SIZE) {
+            throw new NotSerializableException(
+                    "rejected a message to an entity: the HMAC is missing");
         }
-        byte[] body = Arrays.copyOfRange(sealed, SEAL, sealed.length);
-        byte[] claimed = Arrays.copyOf(sealed, SEAL);
-        if (!MessageDigest.isEqual(claimed, seal(manifest, body))) {
-            throw new NotSerializableException("rejected a message to an entity: the HMAC is invalid");
+        byte[] body = Arrays.copyOfRange(bytes, HMAC_SIZE, bytes.length);
+        byte[] received = Arrays.copyOf(bytes, HMAC_SIZE);
+        if (!MessageDigest.isEqual(received, hmac(manifest, body))) {
+            throw new NotSerializableException(
+                    "rejected a message to an entity: the HMAC is invalid");
         }
         return inner.fromBinary(body, manifest);
     }
 
-    private byte[] seal(String manifest, byte[] body) {
+    private byte[] hmac(String manifest, byte[] body) {
         try {
             var mac = Mac.getInstance(ALGORITHM);
             mac.init(key);

@@ -11,26 +11,30 @@ import java.time.Duration;
 /**
  * The sharding configuration of one entity kind, such as {@code Node} or {@code Tunnel}.
  *
- * <p>The behavior must stop instead of restarting if its journal fails, because a restart would discard a pending request to stop.
+ * <p>The behavior must stop instead of restarting if its journal fails, because a restart would
+ * discard a pending request to stop.
  */
 public record ShardedKind<M>(
-        EntityTypeKey<M> key, Stay stay, Function<EntityContext<M>, Behavior<M>> behavior) {
-    /**
-     * The policy for how long a sharded entity remains in memory.
-     */
-    public sealed interface Stay {
+        EntityTypeKey<M> key,
+        Retention retention,
+        Function<EntityContext<M>, Behavior<M>> behavior) {
+    /** The policy for how long a sharded entity remains in memory. */
+    public sealed interface Retention {
         /**
-         * The entity remains in memory permanently. Akka remembers it and starts it again even if it receives no message.
+         * The entity remains in memory permanently. Akka remembers it and starts it again even if
+         * it receives no message.
          */
-        record Remembered() implements Stay {}
+        record Remembered() implements Retention {}
 
         /**
-         * The entity is passivated after it has received no message for the given time. The next message starts it again.
+         * The entity is passivated after it has received no message for the given time. The next
+         * message starts it again.
          */
-        record While(Duration idle) implements Stay {
-            public While {
+        record UntilIdle(Duration idle) implements Retention {
+            public UntilIdle {
                 if (!idle.isPositive()) {
-                    throw new IllegalArgumentException("the idle timeout of an entity must be positive");
+                    throw new IllegalArgumentException(
+                            "the idle timeout of an entity must be positive");
                 }
             }
         }

@@ -7,13 +7,14 @@ import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.model.Report.Stage;
 
 /**
- * The event-sourced entity that journals the history of the tunnel between two nodes. Each node's reports are journaled exactly once and in order.
+ * The event-sourced entity that journals the history of the tunnel between two nodes. Each node's
+ * reports are journaled exactly once and in order.
  */
 public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, TunnelState> {
     @Override
@@ -22,24 +23,25 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     }
 
     @Override
-    public Decision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
+    public EntityDecision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
         return switch (command) {
-            case TunnelCommand.Hear(var peer, var said) -> {
-                var step = new DecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
-                for (var each : said) {
-                    if (!step.state().hasHeard(each.account()) && exists(step.state(), each)) {
-                        step.happen(
+            case TunnelCommand.Hear(var peer, var reports) -> {
+                var builder = new DecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
+                for (var each : reports) {
+                    if (!builder.state().isDuplicate(each.account())
+                            && isRelevant(builder.state(), each)) {
+                        builder.emit(
                                 event(
-                                        step.state().meaning(each),
-                                        step.state().inOrder(each.account())));
+                                        builder.state().effectiveStage(each),
+                                        builder.state().withCorrectedTime(each.account())));
                     }
                 }
-                var last = said.getLast().account();
-                step.send(
+                var last = reports.getLast().account();
+                builder.send(
                         new CommandEnvelope(
                                 last.reporter().toString(),
                                 new NodeCommand.Told(peer, last.report())));
-                yield step.decision();
+                yield builder.build();
             }
         };
     }
@@ -50,22 +52,23 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     }
 
     /**
-     * Returns whether a report must be journaled. A removal is ignored unless the reporting node had previously reported the tunnel.
+     * Returns whether a report must be journaled. A removal is ignored unless the reporting node
+     * had previously reported the tunnel.
      */
-    private static boolean exists(TunnelState state, TunnelReport said) {
-        return said.stage() != Stage.REMOVED || state.isHadBy(said.account().reporter());
+    private static boolean isRelevant(TunnelState state, TunnelReport report) {
+        return report.stage() != Stage.REMOVED || state.isPlannedBy(report.account().reporter());
     }
 
-    private static TunnelEvent event(Stage stage, ReportOrigin account) {
+    private static TunnelEvent event(Stage stage, ReportOrigin origin) {
         return switch (stage) {
-            case PLANNED -> new TunnelEvent.Planned(account);
-            case ESTABLISHED -> new TunnelEvent.Established(account);
-            case RELAYED -> new TunnelEvent.Relayed(account);
-            case LOST -> new TunnelEvent.Lost(account);
-            case MOVED -> new TunnelEvent.Moved(account);
-            case REKEYED -> new TunnelEvent.Rekeyed(account);
-            case REFUSED -> new TunnelEvent.Refused(account);
-            case REMOVED -> new TunnelEvent.Removed(account);
+            case PLANNED -> new TunnelEvent.Planned(origin);
+            case ESTABLISHED -> new TunnelEvent.Established(origin);
+            case RELAYED -> new TunnelEvent.Relayed(origin);
+            case LOST -> new TunnelEvent.Lost(origin);
+            case MOVED -> new TunnelEvent.Moved(origin);
+            case REKEYED -> new TunnelEvent.Rekeyed(origin);
+            case REFUSED -> new TunnelEvent.Refused(origin);
+            case REMOVED -> new TunnelEvent.Removed(origin);
         };
     }
 

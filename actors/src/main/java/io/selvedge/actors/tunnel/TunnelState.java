@@ -14,59 +14,64 @@ import org.pcollections.TreePMap;
 /**
  * The immutable state of a Tunnel entity.
  *
- * @param ends the last report from each of the tunnel's nodes; a node that has never reported has no entry
+ * @param ends the last report from each of the tunnel's nodes; a node that has never reported has
+ *     no entry
  */
 public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     static final TunnelState EMPTY = new TunnelState(TreePMap.empty());
-    private static final Set<Stage> UNCARRIED = Set.of(Stage.PLANNED, Stage.REFUSED, Stage.REMOVED);
+    private static final Set<Stage> INACTIVE_STAGES =
+            Set.of(Stage.PLANNED, Stage.REFUSED, Stage.REMOVED);
 
     /**
-     * Returns whether a report is a duplicate. A node's reports arrive in order, so any report that is not newer than the last one has already been handled.
+     * Returns whether a report is a duplicate. A node's reports arrive in order, so any report that
+     * is not newer than the last one has already been handled.
      */
-    boolean hasHeard(ReportOrigin account) {
-        var last = ends.get(account.reporter());
-        return last != null && account.report().compareTo(last.account().report()) <= 0;
+    boolean isDuplicate(ReportOrigin origin) {
+        var last = ends.get(origin.reporter());
+        return last != null && origin.report().compareTo(last.account().report()) <= 0;
     }
 
-    /**
-     * Returns whether a node has reported the tunnel and has not removed it since.
-     */
-    boolean isHadBy(Subject end) {
+    /** Returns whether a node has reported the tunnel and has not removed it since. */
+    boolean isPlannedBy(Subject end) {
         var last = ends.get(end);
         return last != null && last.stage() != Stage.REMOVED;
     }
 
     /**
-     * Returns the stage to journal for a report. A restarted node that finds no working path reports the tunnel as planned, because it does not know the earlier state. If the tunnel had worked before, it is journaled as lost.
+     * Returns the stage to journal for a report. A restarted node that finds no working path
+     * reports the tunnel as planned, because it does not know the earlier state. If the tunnel had
+     * worked before, it is journaled as lost.
      */
-    Stage meaning(TunnelReport said) {
-        var last = ends.get(said.account().reporter());
-        boolean carried = last != null && !UNCARRIED.contains(last.stage());
-        return carried && said.stage() == Stage.PLANNED && said.account().cause().wasFound()
+    Stage effectiveStage(TunnelReport report) {
+        var last = ends.get(report.account().reporter());
+        boolean wasActive = last != null && !INACTIVE_STAGES.contains(last.stage());
+        return wasActive && report.stage() == Stage.PLANNED && report.account().cause().wasFound()
                 ? Stage.LOST
-                : said.stage();
+                : report.stage();
     }
 
     /**
-     * Replaces a report's logical time with its arrival time if it is earlier than the node's previous report. This happens if a node loses its disk, and with it the state of its logical clock.
+     * Replaces a report's logical time with its arrival time if it is earlier than the node's
+     * previous report. This happens if a node loses its disk, and with it the state of its logical
+     * clock.
      */
-    ReportOrigin inOrder(ReportOrigin account) {
-        var last = ends.get(account.reporter());
-        if (last == null || last.account().hlc().compareTo(account.hlc()) <= 0) {
-            return account;
+    ReportOrigin withCorrectedTime(ReportOrigin origin) {
+        var last = ends.get(origin.reporter());
+        if (last == null || last.account().hlc().compareTo(origin.hlc()) <= 0) {
+            return origin;
         }
-        var heard = new Hlc(Math.max(0, account.receivedAt().toEpochMilli()), 0);
+        var received = new Hlc(Math.max(0, origin.receivedAt().toEpochMilli()), 0);
         return new ReportOrigin(
-                account.reporter(),
-                account.report(),
-                account.way(),
-                account.cause(),
-                account.at(),
-                heard,
-                account.receivedAt());
+                origin.reporter(),
+                origin.report(),
+                origin.way(),
+                origin.cause(),
+                origin.at(),
+                received,
+                origin.receivedAt());
     }
 
-    TunnelState with(TunnelReport said) {
-        return new TunnelState(ends.plus(said.account().reporter(), said));
+    TunnelState with(TunnelReport report) {
+        return new TunnelState(ends.plus(report.account().reporter(), report));
     }
 }

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.audit.AuditTrail.Found;
+import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -16,7 +16,7 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.EventExamples;
-import io.selvedge.actors.serialization.JournalModule;
+import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,27 +31,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks, for both H2 and PostgreSQL, that the audit projections record each event exactly once, even if database connections or the actor system are killed.
+ * Checks, for both H2 and PostgreSQL, that the audit projections record each event exactly once,
+ * even if database connections or the actor system are killed.
  */
 abstract class AuditProjectionsContract {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int ENTITIES = 6;
     private static final int ROUNDS = 5;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     Journal journal;
     private ActorTestKit kit;
 
-    abstract JournalSettings settings(Path folder) throws IOException;
+    abstract JournalSettings settings(Path directory) throws IOException;
 
-    /**
-     * Aborts the work of all other database sessions.
-     */
+    /** Aborts the work of all other database sessions. */
     abstract void killConnections() throws SQLException;
 
     @BeforeEach
     void open() throws Exception {
-        journal = Journal.open(settings(folder), TestJournals.alone("c1"));
+        journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
         kit = start();
     }
 
@@ -62,7 +61,7 @@ abstract class AuditProjectionsContract {
     }
 
     @Test
-    void eachEventIsToldOnceWhateverIsKilled() throws Exception {
+    void recordsEachEventOnceWhenConnectionsAreKilled() throws Exception {
         var events = EventExamples.events().filter(each -> each instanceof NodeEvent).toList();
         long journaled = 0;
         for (int round = 0; round < ROUNDS; round++) {
@@ -71,65 +70,67 @@ abstract class AuditProjectionsContract {
                 journaled += events.size();
             }
             long before = count("history");
-            project();
-            await().atMost(PATIENCE)
+            startProjections();
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(5))
                     .until(() -> count("history") > before);
             killConnections();
             kit.shutdownTestKit();
             kit = start();
         }
-        project();
+        startProjections();
         long all = journaled;
-        await().atMost(PATIENCE).until(() -> count("history") == all);
+        await().atMost(TIMEOUT).until(() -> count("history") == all);
         for (int node = 0; node < ENTITIES; node++) {
-            assertThat(numbers("beijing/n" + node))
+            assertThat(sequenceNumbers("beijing/n" + node))
                     .isEqualTo(LongStream.rangeClosed(1, all / ENTITIES).boxed().toList());
         }
     }
 
     @Test
-    void offsetsThatAreLostRepeatNothing() throws Exception {
-        var tunnel = Past.tunnelId(1, 2);
+    void recordsNoDuplicatesWhenOffsetsAreLost() throws Exception {
+        var tunnel = AuditEventFactory.tunnelId(1, 2);
         var events = EventExamples.events().filter(each -> each instanceof TunnelEvent).toList();
         write(tunnel, events);
-        project();
-        await().atMost(PATIENCE).until(() -> count("history") == events.size());
-        var before = new JdbcAuditTrail(journal.reads()).statusAt(Past.minute(60));
+        startProjections();
+        await().atMost(TIMEOUT).until(() -> count("history") == events.size());
+        var before = new JdbcAuditTrail(journal.reads()).statusAt(AuditEventFactory.minute(60));
         kit.shutdownTestKit();
         execute("DELETE FROM akka_projection_offset_store");
         kit = start();
         write(tunnel, events.subList(0, 1));
-        project();
-        await().atMost(PATIENCE).until(() -> count("history") == events.size() + 1);
-        assertThat(new JdbcAuditTrail(journal.reads()).statusAt(Past.minute(60))).isEqualTo(before);
+        startProjections();
+        await().atMost(TIMEOUT).until(() -> count("history") == events.size() + 1);
+        assertThat(new JdbcAuditTrail(journal.reads()).statusAt(AuditEventFactory.minute(60)))
+                .isEqualTo(before);
     }
 
     /**
-     * The journal reader skips an event if a cloud node freezes during a commit for longer than the reader waits.
+     * The journal reader skips an event if a cloud node freezes during a commit for longer than the
+     * reader waits.
      */
     @Test
-    void anEventThatTheReaderPassedOverIsFetched() throws Exception {
+    void fetchesEventsThatJournalReaderSkipped() throws Exception {
         var node = new EntityId(EntityKind.NODE, "beijing/n1");
         var events = EventExamples.events().filter(each -> each instanceof NodeEvent).toList();
         write(node, events);
         execute(
                 "DELETE FROM event_tag WHERE event_id IN (SELECT ordering FROM event_journal"
                         + " WHERE sequence_number IN (1, 3, 4))");
-        project();
-        await().atMost(PATIENCE).until(() -> count("history") == events.size());
-        assertThat(numbers("beijing/n1")).hasSize(events.size());
+        startProjections();
+        await().atMost(TIMEOUT).until(() -> count("history") == events.size());
+        assertThat(sequenceNumbers("beijing/n1")).hasSize(events.size());
     }
 
     private void write(EntityId entity, List<Object> events) {
-        Scribe.write(kit, entity, events);
+        JournalEventWriter.write(kit, entity, events);
     }
 
-    private void project() {
-        var auditing = new AuditProjections(journal);
+    private void startProjections() {
+        var projections = new AuditProjections(journal);
         for (var source : AuditProjections.Source.ALL) {
             if (source.kind() == EntityKind.NODE || source.kind() == EntityKind.TUNNEL) {
-                kit.spawn(auditing.projection(kit.system(), source));
+                kit.spawn(projections.projection(kit.system(), source));
             }
         }
     }
@@ -138,14 +139,14 @@ abstract class AuditProjectionsContract {
         return ActorTestKit.create(
                 ConfigFactory.parseString("akka.actor.provider = local, akka.loglevel = ERROR")
                         .withFallback(journal.settings())
-                        .withFallback(JournalModule.settings())
+                        .withFallback(JournalJacksonModule.settings())
                         .withFallback(ConfigFactory.load())
                         .resolve());
     }
 
-    private List<Long> numbers(String name) {
+    private List<Long> sequenceNumbers(String name) {
         var found = new JdbcAuditTrail(journal.reads()).history(Query.of(null, name));
-        return found instanceof Found.Entries(var entries)
+        return found instanceof HistoryResult.Entries(var entries)
                 ? entries.stream().map(HistoryEntry::sequence).sorted().toList()
                 : new ArrayList<>();
     }

@@ -4,13 +4,13 @@ package io.selvedge.actors.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.audit.AuditTrail.Found;
+import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -27,39 +27,42 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the latency of audit queries over a large history: 10,000 events by default, or the number given by {@code -Daudit.events} (see docs/benchmarks.md). Most events belong to one tenth of the tunnels.
+ * Measures the latency of audit queries over a large history: 10,000 events by default, or the
+ * number given by {@code -Daudit.events} (see docs/benchmarks.md). Most events belong to one tenth
+ * of the tunnels.
  */
 @Tag("slow")
 class AuditScaleTest {
     private static final int EVENTS = Integer.getInteger("audit.events", 10_000);
     private static final int NODES = 1_000;
     private static final int TUNNELS = 5_000;
-    private static final int BATCH = 5_000;
-    private static final int ASKED = 30;
+    private static final int BATCH_SIZE = 5_000;
+    private static final int QUERY_COUNT = 30;
 
     /**
-     * Ten times the target latency, so that a missing index fails the test but a busy host does not.
+     * Ten times the target latency, so that a missing index fails the test but a busy host does
+     * not.
      */
-    private static final Duration MEDIAN_MAX = Duration.ofSeconds(3);
+    private static final Duration MAX_MEDIAN_LATENCY = Duration.ofSeconds(3);
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path folder;
-    private final Past past = new Past();
+    @TempDir private Path directory;
+    private final AuditEventFactory factory = new AuditEventFactory();
     private final Random random = new Random(1);
 
     @Test
-    void onAFile() throws Exception {
-        measure("h2", TestJournals.file(folder));
+    void answersQueriesQuicklyOnH2() throws Exception {
+        measure("h2", TestJournals.file(directory));
     }
 
     @Test
-    void onAServer() throws Exception {
-        measure("postgresql", TestJournals.server(POSTGRES.newDatabase(), folder));
+    void answersQueriesQuicklyOnPostgres() throws Exception {
+        measure("postgresql", TestJournals.server(POSTGRES.newDatabase(), directory));
     }
 
     private void measure(String database, JournalSettings settings) throws Exception {
-        try (var journal = Journal.open(settings, TestJournals.alone("c1"))) {
+        try (var journal = Journal.open(settings, TestJournals.singleNode("c1"))) {
             long started = System.nanoTime();
             fill(journal);
             double seconds = (System.nanoTime() - started) / 1e9;
@@ -70,10 +73,11 @@ class AuditScaleTest {
             assertFast(
                     database + " history of a tunnel", () -> entries(trail, busyTunnel(), 1_000));
             assertFast(database + " history of a node", () -> entries(trail, "n5", 1_000));
-            assertFast(database + " status", () -> trail.statusAt(moment()).tunnels().size());
+            assertFast(
+                    database + " status", () -> trail.statusAt(randomInstant()).tunnels().size());
             assertFast(
                     database + " topology",
-                    () -> FabricTopology.of(trail.statusAt(moment())).links().size());
+                    () -> FabricTopology.of(trail.statusAt(randomInstant())).links().size());
         }
     }
 
@@ -82,11 +86,11 @@ class AuditScaleTest {
             connection.setAutoCommit(false);
             var batch = new ArrayList<AuditEvent>();
             for (int node = 0; node < NODES; node++) {
-                batch.add(past.declared(node, "n" + node, "site-" + node % 100, 0));
+                batch.add(factory.declared(node, "n" + node, "site-" + node % 100, 0));
             }
             for (int event = NODES; event < EVENTS; event++) {
                 batch.add(event < NODES + TUNNELS ? planned(event - NODES) : changed(event));
-                if (batch.size() == BATCH) {
+                if (batch.size() == BATCH_SIZE) {
                     commit(connection, batch);
                 }
             }
@@ -95,17 +99,18 @@ class AuditScaleTest {
     }
 
     private static void commit(Connection connection, List<AuditEvent> batch) throws SQLException {
-        new JdbcRecorder(connection).record(batch);
+        new JdbcAuditRecorder(connection).record(batch);
         connection.commit();
         batch.clear();
     }
 
     private AuditEvent planned(int tunnel) {
-        return past.told(one(tunnel), other(tunnel), Stage.PLANNED, 1);
+        return factory.reported(firstNode(tunnel), secondNode(tunnel), Stage.PLANNED, 1);
     }
 
     /**
-     * Returns a random tunnel state change. Time advances by one minute per 1,000 events, and about 1 % of the events have an earlier timestamp, as if they had been delayed.
+     * Returns a random tunnel state change. Time advances by one minute per 1,000 events, and about
+     * 1 % of the events have an earlier timestamp, as if they had been delayed.
      */
     private AuditEvent changed(int event) {
         int tunnel = random.nextInt(random.nextInt(10) == 0 ? TUNNELS : TUNNELS / 10);
@@ -113,44 +118,46 @@ class AuditScaleTest {
         var change = changes.get(random.nextInt(changes.size()));
         double late = random.nextInt(50) == 0 ? random.nextDouble() * 2 : 1;
         double minute = 1 + event / 1_000.0 * Math.min(1, late);
-        return past.told(one(tunnel), other(tunnel), change, minute);
+        return factory.reported(firstNode(tunnel), secondNode(tunnel), change, minute);
     }
 
-    private static int one(int tunnel) {
+    private static int firstNode(int tunnel) {
         return tunnel % NODES;
     }
 
-    private static int other(int tunnel) {
+    private static int secondNode(int tunnel) {
         return (tunnel % NODES + 1 + tunnel / NODES) % NODES;
     }
 
     private String busyTunnel() {
         int tunnel = random.nextInt(TUNNELS / 10);
-        return "n%d|n%d".formatted(one(tunnel), other(tunnel));
+        return "n%d|n%d".formatted(firstNode(tunnel), secondNode(tunnel));
     }
 
-    private Instant moment() {
-        return Past.minute(2 + random.nextDouble() * EVENTS / 1_000);
+    private Instant randomInstant() {
+        return AuditEventFactory.minute(2 + random.nextDouble() * EVENTS / 1_000);
     }
 
     private static int entries(AuditTrail trail, String name, int limit) {
         var found = trail.history(new Query(null, name, null, null, 0, limit, true));
-        return found instanceof Found.Entries(var entries) ? entries.size() : 0;
+        return found instanceof HistoryResult.Entries(var entries) ? entries.size() : 0;
     }
 
-    private static void assertFast(String what, Supplier<Integer> ask) {
-        var nanos = new long[ASKED];
+    private static void assertFast(String description, Supplier<Integer> query) {
+        var nanos = new long[QUERY_COUNT];
         int rows = 0;
-        for (int asked = 0; asked < ASKED; asked++) {
+        for (int run = 0; run < QUERY_COUNT; run++) {
             long started = System.nanoTime();
-            rows = ask.get();
-            nanos[asked] = System.nanoTime() - started;
+            rows = query.get();
+            nanos[run] = System.nanoTime() - started;
         }
-        assertThat(rows).as(what).isPositive();
+        assertThat(rows).as(description).isPositive();
         Arrays.sort(nanos);
         System.out.printf(
                 "FIGURE %s: median %.1f ms (target 300), worst %.1f ms, %d rows%n",
-                what, nanos[ASKED / 2] / 1e6, nanos[ASKED - 1] / 1e6, rows);
-        assertThat(Duration.ofNanos(nanos[ASKED / 2])).as(what).isLessThanOrEqualTo(MEDIAN_MAX);
+                description, nanos[QUERY_COUNT / 2] / 1e6, nanos[QUERY_COUNT - 1] / 1e6, rows);
+        assertThat(Duration.ofNanos(nanos[QUERY_COUNT / 2]))
+                .as(description)
+                .isLessThanOrEqualTo(MAX_MEDIAN_LATENCY);
     }
 }

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import static io.selvedge.actors.audit.Past.minute;
+import static io.selvedge.actors.audit.AuditEventFactory.minute;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.selvedge.actors.audit.AuditTrail.Found;
+import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Report.Stage;
@@ -17,21 +17,20 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * The behaviour that every {@link AuditTrail} implementation must provide, regardless of its storage.
+ * The behaviour that every {@link AuditTrail} implementation must provide, regardless of its
+ * storage.
  */
 abstract class AuditTrailContract {
-    final Past past = new Past();
+    final AuditEventFactory factory = new AuditEventFactory();
 
     abstract AuditTrail trail();
 
-    /**
-     * Records the events in a separate transaction.
-     */
-    abstract void record(List<AuditEvent> happenings) throws Exception;
+    /** Records the events in a separate transaction. */
+    abstract void record(List<AuditEvent> events) throws Exception;
 
     @Test
-    void historyIsInTheOrderInWhichItHappened() throws Exception {
-        record(past.hour());
+    void ordersHistoryByEventTime() throws Exception {
+        record(factory.sampleHour());
         var entries = entries(Query.of(null, "edge1|edge2"));
         assertThat(entries)
                 .extracting(HistoryEntry::event)
@@ -53,43 +52,43 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void aTunnelEndsWhenOneGivesItUpThoughTheOtherIsSilent() throws Exception {
-        record(past.hour());
-        record(List.of(past.told(1, 2, Stage.REMOVED, 12)));
+    void dropsTunnelWhenOnlyOneEndReportsRemoval() throws Exception {
+        record(factory.sampleHour());
+        record(List.of(factory.reported(1, 2, Stage.REMOVED, 12)));
 
         assertThat(trail().statusAt(minute(11)).tunnels()).hasSize(1);
         assertThat(trail().statusAt(minute(13)).tunnels()).isEmpty();
     }
 
     @Test
-    void whoFindsATunnelAsTheOtherSaidDoesNotMakeItYounger() throws Exception {
-        record(past.hour());
+    void keepsTunnelAgeWhenPeerConfirmsStateAtStartup() throws Exception {
+        record(factory.sampleHour());
         record(
                 List.of(
-                        past.told(1, 2, Stage.REMOVED, 12),
-                        past.told(1, 2, Stage.ESTABLISHED, 13),
-                        past.found(2, 1, Stage.ESTABLISHED, 14),
-                        past.found(2, 1, Stage.ESTABLISHED, 15)));
+                        factory.reported(1, 2, Stage.REMOVED, 12),
+                        factory.reported(1, 2, Stage.ESTABLISHED, 13),
+                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 14),
+                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 15)));
 
         assertThat(trail().statusAt(minute(16)).tunnels().getFirst().since()).isEqualTo(minute(13));
     }
 
     @Test
-    void everyFieldComesBack() throws Exception {
-        var happenings = past.hour();
-        record(happenings);
+    void roundTripsEveryField() throws Exception {
+        var events = factory.sampleHour();
+        record(events);
         for (var name : List.of("edge1", "edge3", "edge2|edge1", "line")) {
-            assertThat(happenings)
+            assertThat(events)
                     .extracting(AuditEvent::entry)
                     .containsAll(entries(Query.of(null, name)));
         }
     }
 
     @Test
-    void whatArrivesLateStandsWhereItHappened() throws Exception {
-        record(List.of(past.told(1, 2, Stage.LOST, 10)));
-        record(List.of(past.told(2, 1, Stage.RELAYED, 4)));
-        record(List.of(past.declared(1, "edge1", "", 0), past.declared(2, "edge2", "", 0)));
+    void insertsDelayedEventAtItsEventTime() throws Exception {
+        record(List.of(factory.reported(1, 2, Stage.LOST, 10)));
+        record(List.of(factory.reported(2, 1, Stage.RELAYED, 4)));
+        record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
         assertThat(entries(Query.of(EntityKind.TUNNEL, "edge1|edge2")))
                 .extracting(HistoryEntry::event)
                 .containsExactly("relayed", "lost");
@@ -99,8 +98,8 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void sinceUntilAndLimitBoundHistory() throws Exception {
-        record(past.hour());
+    void filtersHistoryBySinceUntilAndLimit() throws Exception {
+        record(factory.sampleHour());
         var name = "edge1|edge2";
         assertThat(entries(new Query(null, name, minute(3), minute(9), 0, 100, true))).hasSize(4);
         assertThat(entries(new Query(null, name, null, null, 0, 2, true)))
@@ -110,9 +109,13 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void aLimitCountsWhatIsShown() throws Exception {
-        record(past.hour());
-        record(List.of(past.noted(1, 12), past.noted(1, 13), past.noted(1, 14)));
+    void appliesLimitAfterHidingBookkeepingEvents() throws Exception {
+        record(factory.sampleHour());
+        record(
+                List.of(
+                        factory.forwarded(1, 12),
+                        factory.forwarded(1, 13),
+                        factory.forwarded(1, 14)));
         assertThat(entries(new Query(null, "edge1", null, null, 0, 1, true)))
                 .extracting(HistoryEntry::event)
                 .containsExactly("told");
@@ -122,12 +125,15 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void historyIsFollowedByNumber() throws Exception {
-        record(past.hour());
+    void pagesHistoryBySequenceNumber() throws Exception {
+        record(factory.sampleHour());
         var name = "edge1|edge2";
         long last = entries(Query.of(null, name)).getLast().sequence();
         assertThat(entries(new Query(null, name, null, null, last, 10, true))).isEmpty();
-        record(List.of(past.told(2, 1, Stage.LOST, 1), past.told(1, 2, Stage.MOVED, 12)));
+        record(
+                List.of(
+                        factory.reported(2, 1, Stage.LOST, 1),
+                        factory.reported(1, 2, Stage.MOVED, 12)));
         assertThat(entries(new Query(null, name, null, null, last, 1, true)))
                 .as("entries are paged in journal order, not by event time")
                 .extracting(HistoryEntry::sequence)
@@ -136,8 +142,8 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void statusIsThatOfTheMoment() throws Exception {
-        record(past.hour());
+    void returnsStatusAtRequestedTime() throws Exception {
+        record(factory.sampleHour());
         assertThat(trail().statusAt(minute(-1)))
                 .isEqualTo(
                         new FabricStatus(
@@ -148,7 +154,9 @@ abstract class AuditTrailContract {
                 .containsExactly("edge1", "edge2");
         assertThat(early.communities().getFirst().members()).containsExactly("edge1", "edge2");
         var tunnel = early.tunnels().getFirst();
-        assertThat(tunnel.state()).as("the worse of the states that the two ends report").isEqualTo(TunnelHealth.RELAYED);
+        assertThat(tunnel.state())
+                .as("the worse of the states that the two ends report")
+                .isEqualTo(TunnelHealth.RELAYED);
         assertThat(tunnel.ends())
                 .extracting(FabricStatus.End::state)
                 .containsExactly(TunnelHealth.ESTABLISHED, TunnelHealth.RELAYED);
@@ -163,28 +171,30 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void thePastBeginsWithWhatHappenedFirst() throws Exception {
-        assertThat(trail().beginning()).isNull();
-        record(past.hour());
-        assertThat(trail().beginning()).isEqualTo(minute(0));
+    void startsHistoryAtEarliestEvent() throws Exception {
+        assertThat(trail().firstEventTime()).isNull();
+        record(factory.sampleHour());
+        assertThat(trail().firstEventTime()).isEqualTo(minute(0));
         assertThat(trail().statusAt(minute(-1)).hasNothing()).isTrue();
         assertThat(trail().statusAt(minute(1)).hasNothing()).isFalse();
     }
 
     @Test
-    void aTunnelThatOutlivesItsNodesProcessStandsSinceItStood() throws Exception {
-        record(List.of(past.declared(1, "edge1", "", 0), past.declared(2, "edge2", "", 0)));
-        record(List.of(past.told(1, 2, Stage.ESTABLISHED, 5)));
-        record(List.of(past.found(1, 2, Stage.ESTABLISHED, 20)));
+    void keepsTunnelAgeWhenAgentRestarts() throws Exception {
+        record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
+        record(List.of(factory.reported(1, 2, Stage.ESTABLISHED, 5)));
+        record(List.of(factory.foundAtStartup(1, 2, Stage.ESTABLISHED, 20)));
         assertThat(trail().statusAt(minute(25)).tunnels().getFirst().since()).isEqualTo(minute(5));
-        record(List.of(past.found(1, 2, Stage.RELAYED, 30)));
+        record(List.of(factory.foundAtStartup(1, 2, Stage.RELAYED, 30)));
         assertThat(trail().statusAt(minute(35)).tunnels().getFirst().since()).isEqualTo(minute(30));
-        assertThat(entries(Query.of(null, "edge1|edge2"))).as("the history contains every report").hasSize(3);
+        assertThat(entries(Query.of(null, "edge1|edge2")))
+                .as("the history contains every report")
+                .hasSize(3);
     }
 
     @Test
     void topologyHasSitesAndLinks() throws Exception {
-        record(past.hour());
+        record(factory.sampleHour());
         var topology = FabricTopology.of(trail().statusAt(minute(25)));
         assertThat(topology.sites())
                 .extracting(FabricTopology.Site::name)
@@ -198,71 +208,70 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void namesThatNobodyHasSuggestNearOnes() throws Exception {
-        record(past.hour());
+    void suggestsSimilarNamesForUnknownName() throws Exception {
+        record(factory.sampleHour());
         assertThat(trail().history(Query.of(null, "egde1")))
-                .isEqualTo(new Found.Unknown("egde1", List.of("edge1")));
+                .isEqualTo(new HistoryResult.Unknown("egde1", List.of("edge1")));
         assertThat(trail().history(Query.of(null, "edge1|egde2")))
                 .as("the error names the unknown end of the tunnel")
-                .isEqualTo(new Found.Unknown("egde2", List.of("edge2")));
+                .isEqualTo(new HistoryResult.Unknown("egde2", List.of("edge2")));
         assertThat(trail().history(Query.of(null, "edge1|edge3")))
                 .as("two nodes that never had a tunnel")
-                .isEqualTo(new Found.Unknown("edge1|edge3", List.of()));
+                .isEqualTo(new HistoryResult.Unknown("edge1|edge3", List.of()));
         assertThat(trail().history(Query.of(EntityKind.SERVICE, "line")))
-                .isInstanceOf(Found.Unknown.class);
+                .isInstanceOf(HistoryResult.Unknown.class);
         assertThat(trail().history(Query.of(null, "something else")))
-                .isEqualTo(new Found.Unknown("something else", List.of()));
+                .isEqualTo(new HistoryResult.Unknown("something else", List.of()));
     }
 
     @Test
-    void oneNameOfSeveralKindsIsAsked() throws Exception {
-        record(past.hour());
-        record(List.of(past.community("edge1", 3)));
+    void reportsAmbiguityWhenSeveralKindsShareName() throws Exception {
+        record(factory.sampleHour());
+        record(List.of(factory.community("edge1", 3)));
         assertThat(trail().history(Query.of(null, "edge1")))
                 .isEqualTo(
-                        new Found.Ambiguous(
+                        new HistoryResult.Ambiguous(
                                 "edge1", List.of(EntityKind.NODE, EntityKind.COMMUNITY)));
         assertThat(entries(Query.of(EntityKind.NODE, "edge1"))).hasSize(1);
     }
 
     @Test
-    void aNameIsTheLatestNodesThatHasIt() throws Exception {
-        record(List.of(past.declared(1, "edge1", "old", 0), past.removed(1, 1)));
-        record(List.of(past.declared(4, "edge1", "new", 2)));
-        assertThat(entries(Query.of(null, "edge1")).getFirst().entity()).isEqualTo(Past.id(4));
+    void resolvesReusedNameToLatestNode() throws Exception {
+        record(List.of(factory.declared(1, "edge1", "old", 0), factory.removed(1, 1)));
+        record(List.of(factory.declared(4, "edge1", "new", 2)));
+        assertThat(entries(Query.of(null, "edge1")).getFirst().entity())
+                .isEqualTo(AuditEventFactory.id(4));
         assertThat(entries(Query.of(null, "beijing/uid-1"))).hasSize(2);
     }
 
     @Test
-    void whatWasRecordedIsNotRecordedAgain() throws Exception {
-        var happenings = past.hour();
-        record(happenings.subList(0, 8));
-        record(happenings);
+    void ignoresAlreadyRecordedEvents() throws Exception {
+        var events = factory.sampleHour();
+        record(events.subList(0, 8));
+        record(events);
         assertThat(entries(Query.of(null, "edge1|edge2"))).hasSize(8);
         assertThat(trail().statusAt(minute(25)).tunnels()).hasSize(1);
     }
 
     @Test
-    void aTunnelEndsWithEitherEndAndNoneIsToWhoNeverWas() throws Exception {
-        record(past.hour());
-        record(List.of(past.told(1, 7, Stage.ESTABLISHED, 31)));
+    void omitsTunnelsToRemovedOrUnknownNodes() throws Exception {
+        record(factory.sampleHour());
+        record(List.of(factory.reported(1, 7, Stage.ESTABLISHED, 31)));
         assertThat(trail().statusAt(minute(29)).tunnels()).hasSize(1);
         assertThat(trail().statusAt(minute(40)).tunnels()).isEmpty();
         assertThat(FabricTopology.of(trail().statusAt(minute(40))).links()).isEmpty();
     }
 
-    /**
-     * Compares the result with {@link MemoryAuditTrail}, which replays the whole history.
-     */
+    /** Compares the result with {@link MemoryAuditTrail}, which replays the whole history. */
     @Test
-    void statusIsRightWhateverTheOrderOfArrival() throws Exception {
+    void computesSameStatusForAnyArrivalOrder() throws Exception {
         for (long seed = 1; seed <= 8; seed++) {
             var random = new Random(seed);
-            var made = new Past();
+            var seedFactory = new AuditEventFactory();
             int offset = (int) seed * 10;
-            var happenings = new ArrayList<AuditEvent>();
+            var events = new ArrayList<AuditEvent>();
             for (int node = 0; node < 3; node++) {
-                happenings.add(made.declared(offset + node, "n" + offset + "-" + node, "", 0));
+                events.add(seedFactory.declared(offset + node, "n" + offset + "-" + node, "", 0));
             }
             for (int n = 0; n < 60; n++) {
                 int one = random.nextInt(3);
@@ -271,30 +280,33 @@ abstract class AuditTrailContract {
                 var change = changes[random.nextInt(changes.length)];
                 // Use whole minutes, so that some events have the same timestamp.
                 int minute = 1 + random.nextInt(30);
-                happenings.add(made.told(offset + one, offset + other, change, minute));
+                events.add(seedFactory.reported(offset + one, offset + other, change, minute));
             }
             var model = new MemoryAuditTrail();
-            model.record(happenings);
-            record(happenings);
+            model.record(events);
+            record(events);
             for (int half = 0; half < 64; half++) {
-                var moment = minute(half / 2.0);
-                var expected = model.statusAt(moment);
-                var seen = trail().statusAt(moment);
-                assertThat(seen.tunnels())
+                var time = minute(half / 2.0);
+                var expected = model.statusAt(time);
+                var actual = trail().statusAt(time);
+                assertThat(actual.tunnels())
                         .as("seed %d, minute %s", seed, half / 2.0)
                         .containsAll(expected.tunnels());
-                assertThat(seen.tunnels().stream().filter(each -> isOf(offset, each)).toList())
+                assertThat(
+                                actual.tunnels().stream()
+                                        .filter(each -> belongsToSeed(offset, each))
+                                        .toList())
                         .hasSameSizeAs(expected.tunnels());
             }
         }
     }
 
-    private static boolean isOf(int offset, FabricStatus.Tunnel tunnel) {
+    private static boolean belongsToSeed(int offset, FabricStatus.Tunnel tunnel) {
         return tunnel.low().startsWith("n" + offset + "-");
     }
 
     private List<HistoryEntry> entries(Query query) {
-        return trail().history(query) instanceof Found.Entries(var entries)
+        return trail().history(query) instanceof HistoryResult.Entries(var entries)
                 ? entries
                 : Collections.emptyList();
     }

@@ -33,18 +33,18 @@ class EventMapperTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void peopleCanReadIt(Object event) {
+    void mapsEveryEventToReadableText(Object event) {
         var entry = read(event).entry();
         assertThat(entry.event()).matches("[a-z]+(-[a-z]+)*");
         assertThat(entry.says()).isNotEmpty().doesNotContain("[event", "Optional", "null");
     }
 
     @Test
-    void whatANodeReportsIsSaidInASentence() {
+    void summarizesEveryKindOfReport() {
         assertThat(EventExamples.reports())
                 .extracting(report -> {
-                    var what = new TimestampedReport(WRITTEN, Hlc.ZERO, report);
-                    var event = new NodeEvent.Reported(new ReportId(1, 1), what, WRITTEN);
+                    var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, report);
+                    var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
                     return read(event).entry().says();
                 })
                 .containsExactly(
@@ -60,51 +60,51 @@ class EventMapperTest {
     }
 
     @Test
-    void whatANodeSaysMovesNobodysCursor() {
+    void replacesControlCharactersInReports() {
         var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, Cause.of("a\nb"));
-        var what = new TimestampedReport(WRITTEN, Hlc.ZERO, refused);
-        var entry = read(new NodeEvent.Reported(new ReportId(1, 1), what, WRITTEN)).entry();
+        var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, refused);
+        var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
         assertThat(entry.says()).isEqualTo("it refused what \uFFFD[2J\uFFFD sent");
         assertThat(entry.cause()).isEqualTo(Cause.of("a\uFFFDb"));
     }
 
     @ParameterizedTest
     @MethodSource("events")
-    void whatANodeToldHasItsCauseAndTimesAndTheRestIsTheAuthoritys(Object event) {
+    void setsReporterAndNodeTimeOnlyForReportedEvents(Object event) {
         var entry = read(event).entry();
-        boolean isTold =
+        boolean isReported =
                 event instanceof TunnelEvent
                         || event instanceof NodeEvent.Reported
                         || event instanceof NodeEvent.Missed;
-        assertThat(entry.reporter()).isEqualTo(isTold ? "beijing/uid-1" : null);
+        assertThat(entry.reporter()).isEqualTo(isReported ? "beijing/uid-1" : null);
         assertThat(entry.receivedAt())
-                .isEqualTo(isTold ? Instant.parse("2026-11-22T10:15:31Z") : WRITTEN);
+                .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:31Z") : WRITTEN);
         assertThat(entry.nodeTime())
-                .isEqualTo(isTold ? Instant.parse("2026-11-22T10:15:30.125Z") : null);
-        if (isTold && !(event instanceof NodeEvent.Missed)) {
+                .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:30.125Z") : null);
+        if (isReported && !(event instanceof NodeEvent.Missed)) {
             assertThat(entry.cause())
                     .hasToString("relay at once (Community beijing/community:line@1.3)");
         }
     }
 
     @Test
-    void factsAreReadAsTheyWereWritten() {
+    void roundTripsFactsThroughJson() {
         var facts =
                 EventExamples.events()
-                        .flatMap(event -> read(event).standings().stream())
+                        .flatMap(event -> read(event).changes().stream())
                         .map(FactChange::fact)
                         .filter(fact -> fact != null)
                         .toList();
         assertThat(facts)
                 .extracting(Object::getClass)
-                .contains((Class[]) Fact.class.getPermittedSubclasses());
+                .contains((Class[]) AuditFact.class.getPermittedSubclasses());
         assertThat(facts)
                 .allSatisfy(
                         fact -> assertThat(AuditJson.fact(AuditJson.text(fact))).isEqualTo(fact));
     }
 
     @Test
-    void sentencesNameWhatMatters() {
+    void includesEpochAndRemovalReasonInText() {
         assertThat(read(new FabricEvent.EpochBegun(2)).entry().says())
                 .isEqualTo("epoch 2 of the authority began");
         assertThat(

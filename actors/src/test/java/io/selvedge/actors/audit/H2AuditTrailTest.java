@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 class H2AuditTrailTest extends JdbcAuditTrailContract {
     @Override
-    JournalSettings settings(Path folder) {
-        return TestJournals.file(folder);
+    JournalSettings settings(Path directory) {
+        return TestJournals.file(directory);
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.audit.AuditTrail.Found;
+import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.model.Report.Stage;
 import java.util.ArrayList;
@@ -16,46 +16,46 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that the history of a tunnel is in a consistent order, although its two ends poll at different times and have different clocks.
+ * Checks that the history of a tunnel is in a consistent order, although its two ends poll at
+ * different times and have different clocks.
  */
 class HistoryOrderProperties {
-    private static final int LIVES = 3;
+    private static final int LIFECYCLES = 3;
 
-    /**
-     * One second, expressed in minutes, the time unit of {@link Past}.
-     */
+    /** One second, expressed in minutes, the time unit of {@link AuditEventFactory}. */
     private static final double SECOND = 1 / 60.0;
 
-    private static final List<Stage> CARRYING =
+    private static final List<Stage> TUNNEL_UP_STAGES =
             List.of(Stage.ESTABLISHED, Stage.RELAYED, Stage.MOVED, Stage.REKEYED);
 
     @Property(tries = 300)
-    void nothingCarriesWhatWasGivenUp(@ForAll long seed) {
+    void neverShowsTunnelUpAfterItsRemoval(@ForAll long seed) {
         var random = new Random(seed);
-        var past = new Past();
-        var told = new ArrayList<AuditEvent>();
+        var factory = new AuditEventFactory();
+        var reports = new ArrayList<AuditEvent>();
         for (int end = 1; end <= 2; end++) {
-            double clock = 4 * SECOND * random.nextDouble();
-            for (int life = 0; life < LIVES; life++) {
-                tell(past, told, end, life, clock, random);
+            double clockSkew = 4 * SECOND * random.nextDouble();
+            for (int lifecycle = 0; lifecycle < LIFECYCLES; lifecycle++) {
+                addReports(factory, reports, end, lifecycle, clockSkew, random);
             }
         }
         var trail = new MemoryAuditTrail();
-        trail.record(List.of(past.declared(1, "edge1", "", 0), past.declared(2, "edge2", "", 0)));
-        Collections.shuffle(told, random);
-        trail.record(numbered(told));
+        trail.record(
+                List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
+        Collections.shuffle(reports, random);
+        trail.record(numbered(reports));
 
-        var found = (Found.Entries) trail.history(Query.of(null, "edge1|edge2"));
+        var found = (HistoryResult.Entries) trail.history(Query.of(null, "edge1|edge2"));
         var entries = found.entries();
-        assertThat(entries).hasSameSizeAs(told);
-        for (int life = 0; life < LIVES; life++) {
-            var events = events(entries, life);
+        assertThat(entries).hasSameSizeAs(reports);
+        for (int lifecycle = 0; lifecycle < LIFECYCLES; lifecycle++) {
+            var events = events(entries, lifecycle);
             assertThat(events.subList(events.indexOf("removed"), events.size()))
-                    .as("seed %d, lifecycle %d", seed, life)
+                    .as("seed %d, lifecycle %d", seed, lifecycle)
                     .containsOnly("removed");
         }
         for (int end = 1; end <= 2; end++) {
-            var reporter = Past.node(end).toString();
+            var reporter = AuditEventFactory.node(end).toString();
             assertThat(entries)
                     .as("seed %d: the reports of end %d are in order", seed, end)
                     .filteredOn(entry -> reporter.equals(entry.reporter()))
@@ -65,39 +65,45 @@ class HistoryOrderProperties {
     }
 
     /**
-     * Adds the reports of one end for one lifecycle of the tunnel, from planned to removed. Each report is delayed by up to 2 s.
+     * Adds the reports of one end for one lifecycle of the tunnel, from planned to removed. Each
+     * report is delayed by up to 2 s.
      */
-    private static void tell(
-            Past past, List<AuditEvent> told, int end, int life, double clock, Random random) {
-        double begin = life + clock;
-        var rule = "lifecycle " + life;
-        told.add(past.told(end, 3 - end, Stage.PLANNED, rule, begin + late(random)));
-        double seen = begin + 10 * SECOND;
-        for (int look = random.nextInt(4); look >= 0; look--) {
+    private static void addReports(
+            AuditEventFactory factory,
+            List<AuditEvent> reports,
+            int end,
+            int lifecycle,
+            double clockSkew,
+            Random random) {
+        double start = lifecycle + clockSkew;
+        var rule = "lifecycle " + lifecycle;
+        reports.add(
+                factory.reported(end, 3 - end, Stage.PLANNED, rule, start + randomDelay(random)));
+        double pollTime = start + 10 * SECOND;
+        for (int pollsLeft = random.nextInt(4); pollsLeft >= 0; pollsLeft--) {
             // The last poll happens just before the tunnel is removed.
-            seen = look == 0 ? begin + 20 * SECOND : seen + 2 * SECOND;
-            var stage = CARRYING.get(random.nextInt(CARRYING.size()));
-            told.add(past.told(end, 3 - end, stage, rule, seen + late(random)));
+            pollTime = pollsLeft == 0 ? start + 20 * SECOND : pollTime + 2 * SECOND;
+            var stage = TUNNEL_UP_STAGES.get(random.nextInt(TUNNEL_UP_STAGES.size()));
+            reports.add(
+                    factory.reported(end, 3 - end, stage, rule, pollTime + randomDelay(random)));
         }
-        told.add(
-                past.told(
+        reports.add(
+                factory.reported(
                         end,
                         3 - end,
                         Stage.REMOVED,
                         rule,
-                        begin + (22.1 + 2 * random.nextDouble()) * SECOND));
+                        start + (22.1 + 2 * random.nextDouble()) * SECOND));
     }
 
-    private static double late(Random random) {
+    private static double randomDelay(Random random) {
         return 1.9 * SECOND * random.nextDouble();
     }
 
-    /**
-     * Assigns sequence numbers in list order, as the journal does in arrival order.
-     */
-    private static List<AuditEvent> numbered(List<AuditEvent> told) {
+    /** Assigns sequence numbers in list order, as the journal does in arrival order. */
+    private static List<AuditEvent> numbered(List<AuditEvent> reports) {
         var numbered = new ArrayList<AuditEvent>();
-        for (var each : told) {
+        for (var each : reports) {
             var entry = each.entry();
             numbered.add(
                     new AuditEvent(
@@ -112,16 +118,18 @@ class HistoryOrderProperties {
                                     entry.reporter(),
                                     entry.cause(),
                                     entry.details()),
-                            each.standings(),
+                            each.changes(),
                             each.name()));
         }
         return numbered;
     }
 
-    private static List<String> events(List<HistoryEntry> entries, int life) {
+    private static List<String> events(List<HistoryEntry> entries, int lifecycle) {
         return entries.stream()
                 .filter(entry ->
-                        Objects.requireNonNull(entry.cause()).rule().equals("lifecycle " + life))
+                        Objects.requireNonNull(entry.cause())
+                                .rule()
+                                .equals("lifecycle " + lifecycle))
                 .map(HistoryEntry::event)
                 .toList();
     }

@@ -9,21 +9,19 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 
 class IntervalTreeNodeProperties {
-    /**
-     * A lookup finds the interval if and only if the interval contains the requested time.
-     */
+    /** A lookup finds the interval if and only if the interval contains the requested time. */
     @Property
-    void anIntervalIsFoundAtItsMomentsAndNoOthers(
-            @ForAll @LongRange(min = 1, max = IntervalTreeNode.LATEST - 1) long begins,
+    void findsIntervalOnlyAtTimesThatItContains(
+            @ForAll @LongRange(min = 1, max = IntervalTreeNode.LATEST - 1) long start,
             @ForAll @LongRange(min = 1, max = 100_000) long length,
             @ForAll @LongRange(min = -100_000, max = 200_000) long offset) {
-        long ends = Math.min(begins + length, IntervalTreeNode.LATEST);
-        long moment = Math.clamp(begins + offset, 1, IntervalTreeNode.LATEST);
-        long fork = IntervalTreeNode.of(begins, ends);
-        assertThat(fork).isBetween(begins, ends - 1);
+        long end = Math.min(start + length, IntervalTreeNode.LATEST);
+        long time = Math.clamp(start + offset, 1, IntervalTreeNode.LATEST);
+        long treeNode = IntervalTreeNode.of(start, end);
+        assertThat(treeNode).isBetween(start, end - 1);
         boolean isFound =
-                (IntervalTreeNode.before(moment).contains(fork) && ends > moment)
-                        || (IntervalTreeNode.from(moment).contains(fork) && begins <= moment);
-        assertThat(isFound).isEqualTo(begins <= moment && moment < ends);
+                (IntervalTreeNode.before(time).contains(treeNode) && end > time)
+                        || (IntervalTreeNode.from(time).contains(treeNode) && start <= time);
+        assertThat(isFound).isEqualTo(start <= time && time < end);
     }
 }

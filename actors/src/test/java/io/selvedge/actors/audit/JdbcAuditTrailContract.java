@@ -12,18 +12,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the audit trail contract against the SQL tables of H2 or PostgreSQL.
- */
+/** Runs the audit trail contract against the SQL tables of H2 or PostgreSQL. */
 abstract class JdbcAuditTrailContract extends AuditTrailContract {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private Journal journal;
 
-    abstract JournalSettings settings(Path folder) throws IOException;
+    abstract JournalSettings settings(Path directory) throws IOException;
 
     @BeforeEach
     void open() throws Exception {
-        journal = Journal.open(settings(folder), TestJournals.alone("c1"));
+        journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
     }
 
     @AfterEach
@@ -37,10 +35,10 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
     }
 
     @Override
-    void record(List<AuditEvent> happenings) throws Exception {
+    void record(List<AuditEvent> events) throws Exception {
         try (var connection = journal.reads().getConnection()) {
             connection.setAutoCommit(false);
-            new JdbcRecorder(connection).record(happenings);
+            new JdbcAuditRecorder(connection).record(events);
             connection.commit();
         }
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.StatusAssembly.Stood;
+import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import java.time.Instant;
@@ -17,20 +17,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An in-memory audit log that replays all recorded events for each query. Thread-safe.
- */
-public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
-    private final Map<EntityId, List<AuditEvent>> past = new TreeMap<>();
+/** An in-memory audit log that replays all recorded events for each query. Thread-safe. */
+public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
+    private final Map<EntityId, List<AuditEvent>> eventsByEntity = new TreeMap<>();
     private final Map<EntityKind, Map<String, Naming>> names = new TreeMap<>();
 
     private record Naming(String entity, long since) {}
 
     private record Part(EntityId entity, String part) {}
 
-    public synchronized void record(List<AuditEvent> happenings) {
-        for (var next : happenings) {
-            var known = past.computeIfAbsent(next.entity(), _ -> new ArrayList<>());
+    public synchronized void record(List<AuditEvent> events) {
+        for (var next : events) {
+            var known = eventsByEntity.computeIfAbsent(next.entity(), _ -> new ArrayList<>());
             if (next.entry().sequence() == known.size() + 1) {
                 known.add(next);
                 name(next.entity(), next.entity().id(), 0);
@@ -38,7 +36,8 @@ public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
                     name(next.entity(), next.name(), next.millis());
                 }
             } else if (next.entry().sequence() > known.size()) {
-                throw new IllegalArgumentException("audit history of " + next.entity() + " is missing an event");
+                throw new IllegalArgumentException(
+                        "audit history of " + next.entity() + " is missing an event");
             }
         }
     }
@@ -52,27 +51,28 @@ public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
     }
 
     @Override
-    public synchronized Found history(Query query) {
-        return switch (meant(query.kind(), query.name())) {
-            case Meant.Not(var why) -> why;
-            case Meant.Entity(var id) -> new Found.Entries(entries(id, query));
+    public synchronized HistoryResult history(Query query) {
+        return switch (resolve(query.kind(), query.name())) {
+            case Resolution.Unresolved(var why) -> why;
+            case Resolution.Entity(var id) -> new HistoryResult.Entries(entries(id, query));
         };
     }
 
     private List<HistoryEntry> entries(EntityId id, Query query) {
-        var fit =
-                past.getOrDefault(id, List.of()).stream()
+        var matches =
+                eventsByEntity.getOrDefault(id, List.of()).stream()
                         .filter(each -> each.entry().sequence() > query.after())
                         .filter(each -> isWithin(each.millis(), query))
                         .map(AuditEvent::entry)
-                        .filter(each -> query.notes() || !Query.NOTES.contains(each.event()))
+                        .filter(each ->
+                                query.notes() || !Query.BOOKKEEPING_EVENTS.contains(each.event()))
                         .toList();
-        var all = fit.stream();
+        var all = matches.stream();
         var limited =
                 query.after() > 0
                         ? all.limit(query.limit())
                         : all.sorted(HistoryOrder.BY_TIME)
-                                .skip(Math.max(0, fit.size() - query.limit()));
+                                .skip(Math.max(0, matches.size() - query.limit()));
         return HistoryOrder.of(limited.toList());
     }
 
@@ -86,48 +86,47 @@ public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
     @Override
     public synchronized FabricStatus statusAt(Instant moment) {
         var last = new LinkedHashMap<Part, AuditEvent>();
-        var stands = new HashMap<Part, FactChange>();
-        for (var happening : past.values().stream().flatMap(List::stream).toList()) {
-            for (var standing : happening.standings()) {
-                var part = new Part(happening.entity(), standing.part());
+        var current = new HashMap<Part, FactChange>();
+        for (var event : eventsByEntity.values().stream().flatMap(List::stream).toList()) {
+            for (var change : event.changes()) {
+                var part = new Part(event.entity(), change.part());
                 var known = last.get(part);
-                if (happening.millis() <= moment.toEpochMilli()
-                        && (known == null || known.millis() <= happening.millis())
-                        && !standing.goesOn(stood(stands.get(part)))) {
-                    last.put(part, happening);
-                    stands.put(
+                if (event.millis() <= moment.toEpochMilli()
+                        && (known == null || known.millis() <= event.millis())
+                        && !change.confirms(factOf(current.get(part)))) {
+                    last.put(part, event);
+                    current.put(
                             part,
-                            new FactChange(
-                                    standing.part(), standing.after(stood(stands.get(part)))));
+                            new FactChange(change.part(), change.after(factOf(current.get(part)))));
                 }
             }
         }
-        var assembly = new StatusAssembly();
-        stands.forEach((part, standing) -> {
+        var builder = new FabricStatusBuilder();
+        current.forEach((part, change) -> {
             var since = last.get(part);
-            if (standing.fact() != null && since != null) {
+            if (change.fact() != null && since != null) {
                 var at = Instant.ofEpochMilli(since.millis());
-                assembly.add(new Stood(part.entity(), at, standing.fact()));
+                builder.add(new DatedFact(part.entity(), at, change.fact()));
             }
         });
-        return assembly.at(moment);
+        return builder.at(moment);
     }
 
-    private static @Nullable Fact stood(@Nullable FactChange standing) {
-        return standing == null ? null : standing.fact();
+    private static @Nullable AuditFact factOf(@Nullable FactChange change) {
+        return change == null ? null : change.fact();
     }
 
     @Override
-    public synchronized @Nullable Instant beginning() {
-        return past.values().stream()
+    public synchronized @Nullable Instant firstEventTime() {
+        return eventsByEntity.values().stream()
                 .flatMap(List::stream)
-                .map(happening -> Instant.ofEpochMilli(happening.millis()))
+                .map(event -> Instant.ofEpochMilli(event.millis()))
                 .min(Comparator.naturalOrder())
                 .orElse(null);
     }
 
     @Override
-    public SortedMap<EntityKind, String> named(String name) {
+    public SortedMap<EntityKind, String> findByName(String name) {
         var named = new TreeMap<EntityKind, String>();
         names.forEach((kind, known) -> {
             if (known.containsKey(name)) {
@@ -138,7 +137,7 @@ public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
     }
 
     @Override
-    public Collection<String> all() {
+    public Collection<String> allNames() {
         return names.entrySet().stream()
                 .filter(kind -> kind.getKey() != EntityKind.TUNNEL)
                 .flatMap(kind -> kind.getValue().keySet().stream())

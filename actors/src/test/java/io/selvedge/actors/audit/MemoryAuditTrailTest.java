@@ -13,7 +13,7 @@ class MemoryAuditTrailTest extends AuditTrailContract {
     }
 
     @Override
-    void record(List<AuditEvent> happenings) {
-        trail.record(happenings);
+    void record(List<AuditEvent> events) {
+        trail.record(events);
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -12,10 +12,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
 class PostgresAuditTrailTest extends JdbcAuditTrailContract {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Override
-    JournalSettings settings(Path folder) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), folder);
+    JournalSettings settings(Path directory) throws IOException {
+        return TestJournals.server(POSTGRES.newDatabase(), directory);
     }
 }

@@ -10,27 +10,27 @@ import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 
 /**
- * A final decision of the reference authority. Event types and fields may be added, but never removed.
+ * A final decision of the reference authority. Event types and fields may be added, but never
+ * removed.
  */
 public sealed interface AuthorityEvent {
-    /**
-     * The fabric was created with the given epoch and address range.
-     */
+    /** The fabric was created with the given epoch and address range. */
     record FabricCreated(String cluster, long epoch, Cidr fabricCidr) implements AuthorityEvent {}
 
     /**
-     * A node name was assigned a uid. The name keeps this uid even if the node is removed and added again.
+     * A node name was assigned a uid. The name keeps this uid even if the node is removed and added
+     * again.
      */
     record NodeNamed(String name, String uid) implements AuthorityEvent {}
 
-    /**
-     * A node was assigned a fabric address, which is never assigned to another node.
-     */
+    /** A node was assigned a fabric address, which is never assigned to another node. */
     record AddressAllocated(String uid, IpAddress address) implements AuthorityEvent {}
 
     /**
      * A record was published. Publishing a {@link Payload.Revocation} revokes a key.
-     * @param publication the publication number of the record in its scope, or 0 if rosters do not list the record
+     *
+     * @param publication the publication number of the record in its scope, or 0 if rosters do not
+     *     list the record
      */
     record Published(
             Scope scope, Subject subject, Version version, long publication, Payload payload)

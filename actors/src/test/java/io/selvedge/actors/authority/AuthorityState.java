@@ -19,33 +19,31 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * The immutable state of the reference authority, which results from all its decisions so far.
- */
+/** The immutable state of the reference authority, which results from all its decisions so far. */
 public sealed interface AuthorityState {
-    /**
-     * The state before the first intent has created the fabric.
-     */
-    record Unborn() implements AuthorityState {}
+    /** The state before the first intent has created the fabric. */
+    record Empty() implements AuthorityState {}
 
     /**
      * The state after the fabric was created.
-     * @param last the most recently assigned version; all records signed with the authority's key share one counter
+     *
+     * @param last the most recently assigned version; all records signed with the authority's key
+     *     share one counter
      * @param uids the uid of every node name that was ever declared
      * @param addresses the fabric address of every uid that was ever declared
      * @param published the current payload of each slot
      * @param publications the highest publication number of each scope that has one
      */
-    record Founded(
+    record Created(
             String cluster,
             Cidr fabricCidr,
             Version last,
             SortedMap<String, String> uids,
             SortedMap<String, IpAddress> addresses,
-            SortedMap<Spot, Payload> published,
+            SortedMap<SlotKey, Payload> published,
             SortedMap<Scope, Long> publications)
             implements AuthorityState {
-        public Founded {
+        public Created {
             uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
             addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
             published = Collections.unmodifiableSortedMap(new TreeMap<>(published));
@@ -64,34 +62,38 @@ public sealed interface AuthorityState {
     }
 
     /**
-     * Identifies one record of the authority by scope, type and subject. This is a record slot without the writer's key.
+     * Identifies one record of the authority by scope, type and subject. This is a record slot
+     * without the writer's key.
      */
-    record Spot(Scope scope, RecordType type, Subject subject) implements Comparable<Spot> {
-        private static final Comparator<Spot> ORDER =
-                Comparator.comparing(Spot::scope)
-                        .thenComparing(Spot::type)
-                        .thenComparing(Spot::subject);
+    record SlotKey(Scope scope, RecordType type, Subject subject) implements Comparable<SlotKey> {
+        private static final Comparator<SlotKey> ORDER =
+                Comparator.comparing(SlotKey::scope)
+                        .thenComparing(SlotKey::type)
+                        .thenComparing(SlotKey::subject);
 
         @Override
-        public int compareTo(Spot other) {
+        public int compareTo(SlotKey other) {
             return ORDER.compare(this, other);
         }
     }
 
     /**
      * Returns the state after the event.
-     * @throws IllegalArgumentException if the event contradicts this state, which indicates a corrupt journal
+     *
+     * @throws IllegalArgumentException if the event contradicts this state, which indicates a
+     *     corrupt journal
      */
     default AuthorityState evolve(AuthorityEvent event) {
         return evolve(List.of(event));
     }
 
     /**
-     * Returns the state after applying the events in order. The state is copied once for all events.
+     * Returns the state after applying the events in order. The state is copied once for all
+     * events.
      */
     default AuthorityState evolve(List<? extends AuthorityEvent> events) {
-        var draft = AuthorityDraft.of(this);
-        events.forEach(draft::take);
-        return draft.state();
+        var builder = AuthorityStateBuilder.of(this);
+        events.forEach(builder::apply);
+        return builder.state();
     }
 }

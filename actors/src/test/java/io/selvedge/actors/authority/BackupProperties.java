@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import static io.selvedge.actors.authority.Published.alive;
-import static io.selvedge.actors.authority.Published.assertNoTwoShare;
-import static io.selvedge.actors.authority.Published.assertNothingRegresses;
-import static io.selvedge.actors.authority.Published.newest;
+import static io.selvedge.actors.authority.RecordAssertions.assertNoVersionRegression;
+import static io.selvedge.actors.authority.RecordAssertions.assertUniqueAllocations;
+import static io.selvedge.actors.authority.RecordAssertions.liveGrants;
+import static io.selvedge.actors.authority.RecordAssertions.newest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.Authority.Wish;
 import io.selvedge.actors.authority.MemoryAuthority.Faults;
-import io.selvedge.actors.authority.MemoryAuthority.Journaled;
+import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
@@ -42,55 +42,59 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that an authority that lost all or part of its journal recovers and stays consistent with the records that it published before.
+ * Checks that an authority that lost all or part of its journal recovers and stays consistent with
+ * the records that it published before.
  */
 class BackupProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 6;
-    private static final RecordKey AUTHORITY = Wishes.keys(99, 0).recordKey();
-    private static final RecordKey NEXT = Wishes.keys(98, 0).recordKey();
-    private static final RecordKey ROOT = Wishes.keys(97, 0).recordKey();
+    private static final RecordKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
+    private static final RecordKey NEW_AUTHORITY = FabricFixture.keys(98, 0).recordKey();
+    private static final RecordKey ROOT = FabricFixture.keys(97, 0).recordKey();
 
     /**
-     * Any prefix of the journal serves as the backup. The nodes still store all records that were published after the backup.
+     * Any prefix of the journal serves as the backup. The nodes still store all records that were
+     * published after the backup.
      */
     @Property(tries = TRIES)
-    void aBackupOfAnyMomentRegressesNothing(@ForAll long seed) {
+    void restoresAnyBackupWithoutVersionRegression(@ForAll long seed) {
         var random = new Random(seed);
-        var life = new Life(random);
-        var history = life.rehearsal.authority.history();
+        var scenario = new Scenario(random);
+        var history = scenario.harness.authority.history();
         var backup = history.subList(0, random.nextInt(history.size() + 1));
-        var before = view(life.held());
+        var before = view(scenario.published());
 
-        life.rehearsal.restore(imported(backup));
-        life.find(faults(random));
-        life.rehearsal.fulfil(life.last, faults(random));
+        scenario.harness.restore(imported(backup));
+        scenario.recoverRecords(faults(random));
+        scenario.harness.reconcile(scenario.last, faults(random));
 
-        var after = life.rehearsal.authority.history();
-        var more = Rehearsal.records(after.subList(imported(backup).size(), after.size()));
-        assertNothingRegresses(life.held(), more);
-        var all = life.and(more);
+        var after = scenario.harness.authority.history();
+        var more = AuthorityHarness.records(after.subList(imported(backup).size(), after.size()));
+        assertNoVersionRegression(scenario.published(), more);
+        var all = scenario.publishedPlus(more);
         assertThat(grants(view(all)))
-                .as("seed %d, problems %s", seed, life.rehearsal.authority.problems())
+                .as("seed %d, problems %s", seed, scenario.harness.authority.problems())
                 .containsExactlyEntriesOf(grants(before));
         assertThat(revoked(view(all))).isEqualTo(revoked(before));
-        assertThat(backup.isEmpty() || epoch(after) > epoch(history)).as("the restore starts a new epoch").isTrue();
+        assertThat(backup.isEmpty() || epoch(after) > epoch(history))
+                .as("the restore starts a new epoch")
+                .isTrue();
     }
 
     @Property(tries = TRIES)
-    void anAuthorityRebuiltFromRecordsGoesOnAsItWas(@ForAll long seed) {
+    void rebuildsSameStateFromPublishedRecords(@ForAll long seed) {
         var random = new Random(seed);
-        var life = new Life(random);
-        var before = view(life.held());
+        var scenario = new Scenario(random);
+        var before = view(scenario.published());
 
-        var rebuilt = RebuiltJournal.of("beijing", AUTHORITY, AUTHORITY, life.held());
-        life.rehearsal.restore(rebuilt.history());
-        life.rehearsal.fulfil(life.last, faults(random));
+        var rebuilt = RebuiltJournal.of("beijing", AUTHORITY, AUTHORITY, scenario.published());
+        scenario.harness.restore(rebuilt.history());
+        scenario.harness.reconcile(scenario.last, faults(random));
 
-        var more = Rehearsal.records(life.rehearsal.authority.history());
-        assertNothingRegresses(life.held(), more);
+        var more = AuthorityHarness.records(scenario.harness.authority.history());
+        assertNoVersionRegression(scenario.published(), more);
         assertThat(more).allMatch(record -> record.version().epoch() == rebuilt.epoch());
-        var after = view(life.and(more));
+        var after = view(scenario.publishedPlus(more));
         assertThat(grants(after)).as("seed %d", seed).isEqualTo(grants(before));
         assertThat(settings(after)).isEqualTo(settings(before));
         assertThat(after.communities().keySet()).isEqualTo(before.communities().keySet());
@@ -98,45 +102,50 @@ class BackupProperties {
     }
 
     /**
-     * The journal may end at any event, even in the middle of applying one desired state. The nodes may already have dropped the grants of revoked keys.
+     * The journal may end at any event, even in the middle of applying one desired state. The nodes
+     * may already have dropped the grants of revoked keys.
      */
     @Property(tries = TRIES)
-    void anAuthorityLostAtAnyMomentGivesNothingTwice(@ForAll long seed) {
+    void allocatesNothingTwiceAfterJournalLossAtAnyPoint(@ForAll long seed) {
         var random = new Random(seed);
-        var life = new Life(random);
-        var history = life.rehearsal.authority.history();
-        var lived =
+        var scenario = new Scenario(random);
+        var history = scenario.harness.authority.history();
+        var prefix =
                 history.subList(
                         0, first(history) + random.nextInt(history.size() - first(history)) + 1);
-        var held = Rehearsal.records(lived);
+        var published = AuthorityHarness.records(prefix);
 
-        var kept = new ArrayList<>(newest(held));
+        var kept = new ArrayList<>(newest(published));
         if (random.nextBoolean()) {
-            var view = view(held);
+            var view = view(published);
             kept.removeIf(record ->
-                    record.statement().orElseThrow().payload() instanceof NodeGrant grant
+                    record.decode().orElseThrow().payload() instanceof NodeGrant grant
                             && view.isRevoked(grant.recordKey()));
         }
         var rebuilt = RebuiltJournal.of("beijing", AUTHORITY, AUTHORITY, kept);
-        life.rehearsal.restore(rebuilt.history());
-        life.rehearsal.fulfil(Pools.in(Wishes.draw(random).wish(), random), faults(random));
-        life.rehearsal.fulfil(Pools.in(Wishes.draw(random).wish(), random), faults(random));
+        scenario.harness.restore(rebuilt.history());
+        scenario.harness.reconcile(
+                PodPoolFixtures.withPools(FabricFixture.generate(random).desiredState(), random),
+                faults(random));
+        scenario.harness.reconcile(
+                PodPoolFixtures.withPools(FabricFixture.generate(random).desiredState(), random),
+                faults(random));
 
-        var more = Rehearsal.records(life.rehearsal.authority.history());
-        assertNothingRegresses(held, more);
-        var all = new ArrayList<>(held);
+        var more = AuthorityHarness.records(scenario.harness.authority.history());
+        assertNoVersionRegression(published, more);
+        var all = new ArrayList<>(published);
         all.addAll(more);
-        var believed = view(all);
-        var standing =
-                alive(all).stream()
-                        .filter(grant -> !believed.isRevoked(grant.recordKey()))
+        var trustedView = view(all);
+        var activeGrants =
+                liveGrants(all).stream()
+                        .filter(grant -> !trustedView.isRevoked(grant.recordKey()))
                         .toList();
-        assertNoTwoShare(standing);
-        assertThat(grants(believed).values()).containsExactlyInAnyOrderElementsOf(standing);
+        assertUniqueAllocations(activeGrants);
+        assertThat(grants(trustedView).values()).containsExactlyInAnyOrderElementsOf(activeGrants);
         var addresses = new TreeMap<Object, Subject>();
-        for (var said : Rehearsal.statements(all)) {
-            if (said.payload() instanceof NodeGrant grant) {
-                var subject = said.header().subject();
+        for (var decoded : AuthorityHarness.decode(all)) {
+            if (decoded.payload() instanceof NodeGrant grant) {
+                var subject = decoded.header().subject();
                 assertThat(addresses.merge(grant.fabricAddress(), subject, (one, _) -> one))
                         .as("seed %d: an address is never reassigned to another node", seed)
                         .isEqualTo(subject);
@@ -145,75 +154,81 @@ class BackupProperties {
     }
 
     @Example
-    void anAuthorityLostBetweenARevocationAndItsRosterGivesNothingTwice() {
-        anAuthorityLostAtAnyMomentGivesNothingTwice(-8432);
+    void allocatesNothingTwiceAfterLossBetweenRevocationAndRoster() {
+        allocatesNothingTwiceAfterJournalLossAtAnyPoint(-8432);
     }
 
     /**
-     * The signing key is lost together with the journal. The root key first authorizes a new authority key and later revokes the old key.
+     * The signing key is lost together with the journal. The root key first authorizes a new
+     * authority key and later revokes the old key.
      */
     @Property(tries = TRIES)
-    void anAuthorityWithANewKeySaysTheSame(@ForAll long seed) {
+    void republishesSameStateWithNewAuthorityKey(@ForAll long seed) {
         var random = new Random(seed);
-        var life = new Life(random);
+        var scenario = new Scenario(random);
         var old = new TrustBundle.Authority(AUTHORITY, new AuthorityConstraints.Everything());
-        var next = new TrustBundle.Authority(NEXT, new AuthorityConstraints.Everything());
+        var next = new TrustBundle.Authority(NEW_AUTHORITY, new AuthorityConstraints.Everything());
         var first = root(1, new TrustBundle(List.of(old)));
-        var before = view(life.held(), first);
+        var before = view(scenario.published(), first);
 
-        var rebuilt = RebuiltJournal.of("beijing", ROOT, AUTHORITY, withTrust(life.held(), first));
-        var again = new Rehearsal(random, new CheapSigner(NEXT));
-        again.restore(rebuilt.history());
-        again.fulfil(life.last, faults(random));
+        var rebuilt =
+                RebuiltJournal.of(
+                        "beijing", ROOT, AUTHORITY, withTrust(scenario.published(), first));
+        var newHarness = new AuthorityHarness(random, new CheapSigner(NEW_AUTHORITY));
+        newHarness.restore(rebuilt.history());
+        newHarness.reconcile(scenario.last, faults(random));
 
-        var more = Rehearsal.records(again.authority.history());
-        assertThat(more).allMatch(record -> record.header().writer().equals(NEXT));
-        var all = life.and(more);
+        var more = AuthorityHarness.records(newHarness.authority.history());
+        assertThat(more).allMatch(record -> record.header().writer().equals(NEW_AUTHORITY));
+        var all = scenario.publishedPlus(more);
         var both = root(2, new TrustBundle(List.of(old, next)));
-        assertThat(grants(view(all, both))).as("with both authority keys in the trust bundle").isEqualTo(grants(before));
-        var fallen = root(1, new Revocation(AUTHORITY, "its key is lost"));
-        var after = view(all, both, fallen);
-        assertThat(grants(after)).as("after the old authority key is revoked").isEqualTo(grants(before));
+        assertThat(grants(view(all, both)))
+                .as("with both authority keys in the trust bundle")
+                .isEqualTo(grants(before));
+        var revocation = root(1, new Revocation(AUTHORITY, "its key is lost"));
+        var after = view(all, both, revocation);
+        assertThat(grants(after))
+                .as("after the old authority key is revoked")
+                .isEqualTo(grants(before));
         assertThat(settings(after)).isEqualTo(settings(before));
         assertThat(revoked(after)).containsAll(revoked(before)).contains(AUTHORITY);
     }
 
-    /**
-     * An authority that has applied a sequence of random desired states under injected faults.
-     */
-    private static final class Life {
-        final Rehearsal rehearsal;
-        final Wish last;
-        private final List<SignedRecord> held;
+    /** An authority that has applied a sequence of random desired states under injected faults. */
+    private static final class Scenario {
+        final AuthorityHarness harness;
+        final DesiredState last;
+        private final List<SignedRecord> published;
 
-        Life(Random random) {
-            rehearsal = new Rehearsal(random);
-            var wish = Wishes.draw(random).wish();
+        Scenario(Random random) {
+            harness = new AuthorityHarness(random);
+            var desired = FabricFixture.generate(random).desiredState();
             for (int step = 0; step < STEPS; step++) {
-                wish = Wishes.draw(random).wish();
-                rehearsal.fulfil(wish, faults(random));
+                desired = FabricFixture.generate(random).desiredState();
+                harness.reconcile(desired, faults(random));
             }
-            last = wish;
-            held = Rehearsal.records(rehearsal.authority.history());
+            last = desired;
+            published = AuthorityHarness.records(harness.authority.history());
         }
 
         /**
-         * Feeds the published records back to the entities until no new events result. Each round may reveal the owners of more records.
+         * Feeds the published records back to the entities until no new events result. Each round
+         * may reveal the owners of more records.
          */
-        void find(Faults faults) {
+        void recoverRecords(Faults faults) {
             int before;
             do {
-                before = rehearsal.events();
-                rehearsal.find(rehearsal.authority.writers(), newest(held), faults);
-            } while (rehearsal.events() > before);
+                before = harness.events();
+                harness.recoverRecords(harness.authority.slotOwners(), newest(published), faults);
+            } while (harness.events() > before);
         }
 
-        List<SignedRecord> held() {
-            return held;
+        List<SignedRecord> published() {
+            return published;
         }
 
-        List<SignedRecord> and(Collection<SignedRecord> more) {
-            var all = new ArrayList<>(held);
+        List<SignedRecord> publishedPlus(Collection<SignedRecord> more) {
+            var all = new ArrayList<>(published);
             all.addAll(more);
             return all;
         }
@@ -229,21 +244,24 @@ class BackupProperties {
     }
 
     /**
-     * Returns the backup with the start of a new epoch appended, as {@code NewEpoch} does during a restore.
+     * Returns the backup with the start of a new epoch appended, as {@code NewEpochAppender} does
+     * during a restore.
      */
-    private static List<Journaled> imported(List<Journaled> backup) {
+    private static List<JournaledEvent> imported(List<JournaledEvent> backup) {
         var imported = new ArrayList<>(backup);
         if (!backup.isEmpty()) {
             var cluster = new EntityId(EntityKind.CLUSTER, "beijing");
-            imported.add(new Journaled(cluster, new FabricEvent.EpochBegun(epoch(backup) + 1)));
+            imported.add(
+                    new JournaledEvent(cluster, new FabricEvent.EpochBegun(epoch(backup) + 1)));
         }
         return imported;
     }
 
     /**
-     * Returns the index of the event that first publishes the fabric settings. The fabric does not exist before that event.
+     * Returns the index of the event that first publishes the fabric settings. The fabric does not
+     * exist before that event.
      */
-    private static int first(List<Journaled> history) {
+    private static int first(List<JournaledEvent> history) {
         for (int i = 0; i < history.size(); i++) {
             if (history.get(i).event() instanceof FabricEvent.Published) {
                 return i;
@@ -252,7 +270,7 @@ class BackupProperties {
         throw new AssertionError("the fabric settings were never published");
     }
 
-    private static long epoch(List<Journaled> history) {
+    private static long epoch(List<JournaledEvent> history) {
         return history.stream()
                 .mapToLong(each ->
                         switch (each.event()) {
@@ -271,28 +289,29 @@ class BackupProperties {
     }
 
     /**
-     * Returns the fabric settings without the connectors that have no grant, because the records contain too little information to rebuild those connectors.
+     * Returns the fabric settings without the connectors that have no grant, because the records
+     * contain too little information to rebuild those connectors.
      */
     private static FabricSettings settings(View view) {
-        var says = Objects.requireNonNull(view.settings()).payload();
-        var granted = new TreeMap<>(says.connectors());
+        var payload = Objects.requireNonNull(view.settings()).payload();
+        var granted = new TreeMap<>(payload.connectors());
         granted.keySet().removeIf(connector -> view.grant(connector) == null);
         return new FabricSettings(
-                says.cluster(),
-                says.clusterCidrs(),
-                says.serviceCidrs(),
-                says.fabricCidr(),
+                payload.cluster(),
+                payload.clusterCidrs(),
+                payload.serviceCidrs(),
+                payload.fabricCidr(),
                 granted,
-                says.mtu(),
-                says.lanKey(),
+                payload.mtu(),
+                payload.lanKey(),
                 CloudNetwork.NONE);
     }
 
     private static SortedSet<RecordKey> revoked(View view) {
-        var keys = new TreeSet<>(List.of(AUTHORITY, NEXT));
+        var keys = new TreeSet<>(List.of(AUTHORITY, NEW_AUTHORITY));
         for (int node = 0; node < 6; node++) {
             for (int generation = 0; generation < 3; generation++) {
-                keys.add(Wishes.keys(node, generation).recordKey());
+                keys.add(FabricFixture.keys(node, generation).recordKey());
             }
         }
         keys.removeIf(key -> !view.isRevoked(key));
@@ -300,25 +319,27 @@ class BackupProperties {
     }
 
     private static View view(Collection<SignedRecord> records) {
-        return View.of(Rehearsal.statements(List.copyOf(newest(List.copyOf(records)))), AUTHORITY);
+        return View.of(
+                AuthorityHarness.decode(List.copyOf(newest(List.copyOf(records)))), AUTHORITY);
     }
 
     private static View view(List<SignedRecord> records, DecodedRecord... trust) {
-        var said = new ArrayList<>(Rehearsal.statements(List.copyOf(newest(records))));
-        said.addAll(List.of(trust));
-        return View.of(said, ROOT);
+        var decoded = new ArrayList<>(AuthorityHarness.decode(List.copyOf(newest(records))));
+        decoded.addAll(List.of(trust));
+        return View.of(decoded, ROOT);
     }
 
-    private static List<SignedRecord> withTrust(List<SignedRecord> held, DecodedRecord trust) {
-        var all = new ArrayList<>(held);
+    private static List<SignedRecord> withTrust(List<SignedRecord> published, DecodedRecord trust) {
+        var all = new ArrayList<>(published);
         all.add(new CheapSigner(ROOT).sign(trust.header(), trust.payload()));
         return all;
     }
 
-    private static DecodedRecord root(long number, io.selvedge.model.Payload says) {
+    private static DecodedRecord root(long number, io.selvedge.model.Payload payload) {
         var subject = new Subject("beijing", "root");
         return new DecodedRecord(
-                new Header(says.type(), subject, ROOT, new Scope.Fabric(), new Version(1, number)),
-                says);
+                new Header(
+                        payload.type(), subject, ROOT, new Scope.Fabric(), new Version(1, number)),
+                payload);
     }
 }

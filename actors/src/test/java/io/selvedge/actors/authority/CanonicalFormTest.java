@@ -17,7 +17,7 @@ class CanonicalFormTest {
             int count, boolean added, SortedSet<String> more, @Nullable Old inner, String name) {}
 
     @Test
-    void aFieldThatIsAddedChangesOnlyWhatUsesIt() {
+    void ignoresAddedFieldsWithDefaultValues() {
         var old = CanonicalForm.of(new Old("a", 7));
 
         assertThat(CanonicalForm.of(new Newer(7, false, new TreeSet<>(), null, "a")))
@@ -29,7 +29,7 @@ class CanonicalFormTest {
     }
 
     @Test
-    void noTextLooksLikeAnother() {
+    void encodesStringBoundariesUnambiguously() {
         assertThat(CanonicalForm.of(List.of("a", "b")))
                 .isNotEqualTo(CanonicalForm.of(List.of("a1:b")));
         assertThat(CanonicalForm.of(List.of("ab", "")))
@@ -37,11 +37,12 @@ class CanonicalFormTest {
     }
 
     /**
-     * Existing journals contain these digests. If the digest changed, every authority would treat an unchanged intent as a new one.
+     * Existing journals contain these digests. If the digest changed, every authority would treat
+     * an unchanged intent as a new one.
      */
     @Test
-    void anIntentHasTheDigestThatItEverHad() {
-        var intent = Wishes.of(0, 1, 2).community("red", 1, 2).wish().intent();
+    void keepsIntentDigestStable() {
+        var intent = FabricFixture.of(0, 1, 2).community("red", 1, 2).desiredState().intent();
 
         assertThat(CanonicalForm.digest(intent))
                 .isEqualTo("33ac9b965d9248f858d7a6a50adbae377b55a8a36f3259d3aa623a743452e878");

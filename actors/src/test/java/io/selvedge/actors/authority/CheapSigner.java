@@ -8,7 +8,8 @@ import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
 
 /**
- * A fast, deterministic and insecure signer for tests. The signature is derived from the SHA-256 hash of the input alone.
+ * A fast, deterministic and insecure signer for tests. The signature is derived from the SHA-256
+ * hash of the input alone.
  */
 public record CheapSigner(RecordKey key) implements Signer {
     @Override

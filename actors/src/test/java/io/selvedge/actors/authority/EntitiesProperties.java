@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import static io.selvedge.actors.authority.Published.alive;
-import static io.selvedge.actors.authority.Published.assertNoTwoShare;
-import static io.selvedge.actors.authority.Published.assertNobodyEquivocates;
-import static io.selvedge.actors.authority.Published.grants;
-import static io.selvedge.actors.authority.Published.newest;
+import static io.selvedge.actors.authority.RecordAssertions.assertNoConflictingVersions;
+import static io.selvedge.actors.authority.RecordAssertions.assertUniqueAllocations;
+import static io.selvedge.actors.authority.RecordAssertions.grants;
+import static io.selvedge.actors.authority.RecordAssertions.liveGrants;
+import static io.selvedge.actors.authority.RecordAssertions.newest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.Authority.Wish;
 import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.publication.SlotOwners;
@@ -30,43 +30,44 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks the invariants of the authority's entities under random desired states, message reordering and crashes.
+ * Checks the invariants of the authority's entities under random desired states, message reordering
+ * and crashes.
  */
 class EntitiesProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 8;
-    private static final RecordKey AUTHORITY = Wishes.keys(99, 0).recordKey();
+    private static final RecordKey AUTHORITY = FabricFixture.keys(99, 0).recordKey();
 
     @Property(tries = TRIES)
-    void whatIsPublishedMeansWhatOneAuthorityAloneWouldPublish(@ForAll long seed) {
+    void publishesSameStateAsReferenceAuthority(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
-        var alone = new Alone();
+        var harness = new AuthorityHarness(random);
+        var reference = new Reference();
         for (int step = 0; step < STEPS; step++) {
-            var wish = Wishes.draw(random).wish();
-            rehearsal.fulfil(wish, faults(random));
-            alone.fulfil(wish, random);
-            var records = Rehearsal.records(rehearsal.authority.journals());
-            assertThat(Meaning.of(Rehearsal.statements(records), AUTHORITY))
+            var desired = FabricFixture.generate(random).desiredState();
+            harness.reconcile(desired, faults(random));
+            reference.reconcile(desired, random);
+            var records = AuthorityHarness.records(harness.authority.journals());
+            assertThat(ViewSummary.of(AuthorityHarness.decode(records), AUTHORITY))
                     .as("seed %d, step %d", seed, step)
-                    .isEqualTo(Meaning.of(alone.said, AUTHORITY));
+                    .isEqualTo(ViewSummary.of(reference.publishedRecords, AUTHORITY));
         }
     }
 
     @Property(tries = TRIES)
-    void everySlotIsWrittenByOneEntityAndItsVersionsRise(@ForAll long seed) {
+    void writesEachSlotFromOneEntityWithIncreasingVersions(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
+        var harness = new AuthorityHarness(random);
         for (int step = 0; step < STEPS; step++) {
-            rehearsal.fulfil(Wishes.draw(random).wish(), faults(random));
+            harness.reconcile(FabricFixture.generate(random).desiredState(), faults(random));
         }
-        var journals = rehearsal.authority.journals();
-        var writers = rehearsal.authority.writers();
+        var journals = harness.authority.journals();
+        var owners = harness.authority.slotOwners();
         var last = new TreeMap<Slot, Version>();
-        Rehearsal.published(journals)
+        AuthorityHarness.published(journals)
                 .forEach((entity, records) -> {
                     for (var record : records) {
-                        assertThat(writers.of(record.slot())).isEqualTo(entity);
+                        assertThat(owners.of(record.slot())).isEqualTo(entity);
                         var before = last.put(record.slot(), record.version());
                         assertThat(before == null || before.compareTo(record.version()) < 0)
                                 .isTrue();
@@ -76,112 +77,117 @@ class EntitiesProperties {
     }
 
     @Property(tries = TRIES)
-    void nothingIsGivenTwice(@ForAll long seed) {
+    void neverAllocatesAddressOrPodCidrTwice(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
+        var harness = new AuthorityHarness(random);
         for (int step = 0; step < STEPS; step++) {
-            rehearsal.fulfil(Pools.in(Wishes.draw(random).wish(), random), faults(random));
+            harness.reconcile(
+                    PodPoolFixtures.withPools(
+                            FabricFixture.generate(random).desiredState(), random),
+                    faults(random));
         }
-        var given = new ArrayList<Object>();
-        rehearsal
-                .authority
+        var allocated = new ArrayList<Object>();
+        harness.authority
                 .journals()
                 .values()
                 .forEach(events ->
                         events.forEach(event -> {
                             switch (event) {
-                                case FabricEvent.AddressGiven(_, var address) -> given.add(address);
-                                case FabricEvent.PodsGiven(_, var pods) -> given.add(pods);
+                                case FabricEvent.AddressGiven(_, var address) ->
+                                        allocated.add(address);
+                                case FabricEvent.PodsGiven(_, var pods) -> allocated.add(pods);
                                 default -> {}
                             }
                         }));
-        assertThat(given).doesNotHaveDuplicates();
-        assertNoTwoShare(alive(Rehearsal.records(rehearsal.authority.journals())));
+        assertThat(allocated).doesNotHaveDuplicates();
+        assertUniqueAllocations(liveGrants(AuthorityHarness.records(harness.authority.journals())));
     }
 
     /**
-     * Records that were published after the backup, and that the nodes still store, must remain valid after the restore.
+     * Records that were published after the backup, and that the nodes still store, must remain
+     * valid after the restore.
      */
     @Property(tries = TRIES)
-    void aRestoredBackupContradictsNothingThatWasPublished(@ForAll long seed) {
+    void staysConsistentWithPublishedRecordsAfterRestore(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
-        var alone = new Alone();
+        var harness = new AuthorityHarness(random);
+        var reference = new Reference();
         Map<EntityId, List<Object>> backup = Map.of();
         int saved = random.nextInt(STEPS);
-        var wish = Wishes.draw(random).wish();
+        var desired = FabricFixture.generate(random).desiredState();
         for (int step = 0; step < STEPS; step++) {
-            wish = Wishes.draw(random).wish();
-            rehearsal.fulfil(wish, faults(random));
-            alone.fulfil(wish, random);
+            desired = FabricFixture.generate(random).desiredState();
+            harness.reconcile(desired, faults(random));
+            reference.reconcile(desired, random);
             if (step == saved) {
-                backup = rehearsal.authority.journals();
+                backup = harness.authority.journals();
             }
         }
-        var held = Rehearsal.records(rehearsal.authority.journals());
+        var stored = AuthorityHarness.records(harness.authority.journals());
 
-        rehearsal.restore(backup);
-        rehearsal.find(rehearsal.authority.writers(), newest(held), faults(random));
-        rehearsal.fulfil(wish, faults(random));
+        harness.restore(backup);
+        harness.recoverRecords(harness.authority.slotOwners(), newest(stored), faults(random));
+        harness.reconcile(desired, faults(random));
 
-        var all = new ArrayList<>(held);
-        all.addAll(Rehearsal.records(rehearsal.authority.journals()));
-        assertNobodyEquivocates(all);
-        assertThat(Meaning.of(Rehearsal.statements(all), AUTHORITY))
+        var all = new ArrayList<>(stored);
+        all.addAll(AuthorityHarness.records(harness.authority.journals()));
+        assertNoConflictingVersions(all);
+        assertThat(ViewSummary.of(AuthorityHarness.decode(all), AUTHORITY))
                 .as("seed %d", seed)
-                .isEqualTo(Meaning.of(alone.said, AUTHORITY));
-        assertNoTwoShare(grants(all));
+                .isEqualTo(ViewSummary.of(reference.publishedRecords, AUTHORITY));
+        assertUniqueAllocations(grants(all));
     }
 
-    /**
-     * All journals are lost, and only the records stored on the nodes remain.
-     */
+    /** All journals are lost, and only the records stored on the nodes remain. */
     @Property(tries = TRIES)
-    void aLostAuthorityIsBuiltAgainFromTheFabric(@ForAll long seed) {
+    void rebuildsLostAuthorityFromNodeRecords(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
-        var wish = Wishes.draw(random).wish();
+        var harness = new AuthorityHarness(random);
+        var desired = FabricFixture.generate(random).desiredState();
         for (int step = 0; step < STEPS; step++) {
-            wish = Wishes.draw(random).wish();
-            rehearsal.fulfil(wish, faults(random));
+            desired = FabricFixture.generate(random).desiredState();
+            harness.reconcile(desired, faults(random));
         }
-        var held = Rehearsal.records(rehearsal.authority.journals());
-        var before = Meaning.of(Rehearsal.statements(held), AUTHORITY);
+        var stored = AuthorityHarness.records(harness.authority.journals());
+        var before = ViewSummary.of(AuthorityHarness.decode(stored), AUTHORITY);
 
-        rehearsal.restore(Map.of());
-        rehearsal.find(new SlotOwners("beijing"), newest(held), faults(random));
-        rehearsal.fulfil(wish, faults(random));
+        harness.restore(Map.of());
+        harness.recoverRecords(new SlotOwners("beijing"), newest(stored), faults(random));
+        harness.reconcile(desired, faults(random));
 
-        var all = new ArrayList<>(held);
-        all.addAll(Rehearsal.records(rehearsal.authority.journals()));
-        assertNobodyEquivocates(all);
-        assertThat(Meaning.of(Rehearsal.statements(all), AUTHORITY))
+        var all = new ArrayList<>(stored);
+        all.addAll(AuthorityHarness.records(harness.authority.journals()));
+        assertNoConflictingVersions(all);
+        assertThat(ViewSummary.of(AuthorityHarness.decode(all), AUTHORITY))
                 .as("seed %d", seed)
                 .isEqualTo(before);
-        assertNoTwoShare(grants(all));
+        assertUniqueAllocations(grants(all));
     }
 
     @Property(tries = TRIES)
-    void aLostAuthorityGivesNothingOfWhatNodesHaveToOthers(@ForAll long seed) {
+    void keepsPoolAllocationsAfterJournalLoss(@ForAll long seed) {
         var random = new Random(seed);
-        var rehearsal = new Rehearsal(random);
-        var wish = Pools.in(Wishes.draw(random).wish(), random);
+        var harness = new AuthorityHarness(random);
+        var desired =
+                PodPoolFixtures.withPools(FabricFixture.generate(random).desiredState(), random);
         for (int step = 0; step < STEPS; step++) {
-            wish = Pools.in(Wishes.draw(random).wish(), random);
-            rehearsal.fulfil(wish, faults(random));
+            desired =
+                    PodPoolFixtures.withPools(
+                            FabricFixture.generate(random).desiredState(), random);
+            harness.reconcile(desired, faults(random));
         }
-        var held = Rehearsal.records(rehearsal.authority.journals());
+        var stored = AuthorityHarness.records(harness.authority.journals());
 
-        rehearsal.restore(Map.of());
-        rehearsal.find(new SlotOwners("beijing"), newest(held), faults(random));
-        rehearsal.fulfil(wish, faults(random));
+        harness.restore(Map.of());
+        harness.recoverRecords(new SlotOwners("beijing"), newest(stored), faults(random));
+        harness.reconcile(desired, faults(random));
 
-        var all = new ArrayList<>(held);
-        all.addAll(Rehearsal.records(rehearsal.authority.journals()));
-        assertNobodyEquivocates(all);
-        assertNoTwoShare(alive(all));
-        var before = ofPools(alive(held));
-        ofPools(alive(all))
+        var all = new ArrayList<>(stored);
+        all.addAll(AuthorityHarness.records(harness.authority.journals()));
+        assertNoConflictingVersions(all);
+        assertUniqueAllocations(liveGrants(all));
+        var before = poolCidrs(liveGrants(stored));
+        poolCidrs(liveGrants(all))
                 .forEach((name, pods) ->
                         assertThat(pods)
                                 .as("seed %d, %s", seed, name)
@@ -189,9 +195,10 @@ class EntitiesProperties {
     }
 
     /**
-     * Returns the IPv6 pod CIDRs by node name, omitting nodes that have none. In these tests, IPv6 CIDRs only come from pools, so a node must get the same CIDRs after a recovery.
+     * Returns the IPv6 pod CIDRs by node name, omitting nodes that have none. In these tests, IPv6
+     * CIDRs only come from pools, so a node must get the same CIDRs after a recovery.
      */
-    private static Map<String, List<Cidr>> ofPools(List<NodeGrant> grants) {
+    private static Map<String, List<Cidr>> poolCidrs(List<NodeGrant> grants) {
         var pods = new TreeMap<String, List<Cidr>>();
         grants.forEach(grant ->
                 pods.put(grant.name(), grant.podCidrs().stream().filter(Cidr::isV6).toList()));
@@ -208,26 +215,24 @@ class EntitiesProperties {
                         random.nextDouble() * 0.3);
     }
 
-    /**
-     * Runs the reference authority and collects the records that it publishes.
-     */
-    private static final class Alone {
-        private final List<DecodedRecord> said = new ArrayList<>();
-        private AuthorityState state = new AuthorityState.Unborn();
+    /** Runs the reference authority and collects the records that it publishes. */
+    private static final class Reference {
+        private final List<DecodedRecord> publishedRecords = new ArrayList<>();
+        private AuthorityState state = new AuthorityState.Empty();
 
-        void fulfil(Wish wish, Random random) {
-            for (var event : Authority.decide(state, wish, random).events()) {
+        void reconcile(DesiredState desired, Random random) {
+            for (var event : ReferenceAuthority.decide(state, desired, random).events()) {
                 state = state.evolve(event);
-                if (event instanceof AuthorityEvent.Published it) {
+                if (event instanceof AuthorityEvent.Published published) {
                     var header =
                             new Header(
-                                    it.payload().type(),
-                                    it.subject(),
+                                    published.payload().type(),
+                                    published.subject(),
                                     AUTHORITY,
-                                    it.scope(),
-                                    it.version(),
-                                    it.publication());
-                    said.add(new DecodedRecord(header, it.payload()));
+                                    published.scope(),
+                                    published.version(),
+                                    published.publication());
+                    publishedRecords.add(new DecodedRecord(header, published.payload()));
                 }
             }
         }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.authority.AuthorityState.Founded;
+import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
@@ -13,7 +13,8 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the keys that the reference authority may grant to a node. The keys must be registered, not revoked, and not in use by another node.
+ * Selects the keys that the reference authority may grant to a node. The keys must be registered,
+ * not revoked, and not in use by another node.
  */
 final class GrantableKeys {
     sealed interface Choice {}
@@ -27,7 +28,7 @@ final class GrantableKeys {
     private final Map<RecordKey, String> recordKeys = new HashMap<>();
     private final Map<IkeKey, String> ikeKeys = new HashMap<>();
 
-    GrantableKeys(Founded state, SortedMap<String, Registration> registrations) {
+    GrantableKeys(Created state, SortedMap<String, Registration> registrations) {
         this.registrations = registrations;
         this.revoked = state.revoked();
         for (var payload : state.published().values()) {
@@ -39,7 +40,8 @@ final class GrantableKeys {
     }
 
     /**
-     * Returns the keys to grant to the node, or the reason why there are none. A node that is no longer registered keeps the keys of its last grant.
+     * Returns the keys to grant to the node, or the reason why there are none. A node that is no
+     * longer registered keeps the keys of its last grant.
      */
     Choice of(String name, @Nullable NodeGrant last) {
         var pair = registrations.get(name);
@@ -48,7 +50,8 @@ final class GrantableKeys {
         }
         if (pair == null) {
             return new None(
-                    ("node %s has no registered keys yet; run 'selvedge invite %s'" + " to let its host join")
+                    ("node %s has no registered keys yet; run 'selvedge invite %s'"
+                                    + " to let its host join")
                             .formatted(name, name));
         }
         if (revoked.contains(pair.recordKey())) {
@@ -56,14 +59,15 @@ final class GrantableKeys {
                     "node %s has a record key that was revoked; register new keys for it"
                             .formatted(name));
         }
-        String holder = recordKeys.putIfAbsent(pair.recordKey(), name);
-        if (holder == null || holder.equals(name)) {
-            holder = ikeKeys.putIfAbsent(pair.ikeKey(), name);
+        String owner = recordKeys.putIfAbsent(pair.recordKey(), name);
+        if (owner == null || owner.equals(name)) {
+            owner = ikeKeys.putIfAbsent(pair.ikeKey(), name);
         }
-        if (holder != null && !holder.equals(name)) {
+        if (owner != null && !owner.equals(name)) {
             return new None(
-                    ("node %s is registered with a key of node %s; register separate" + " keys for it")
-                            .formatted(name, holder));
+                    ("node %s is registered with a key of node %s; register separate"
+                                    + " keys for it")
+                            .formatted(name, owner));
         }
         return new Keys(pair);
     }

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.authority.Authority.Decision;
-import io.selvedge.actors.authority.Authority.Wish;
 import io.selvedge.actors.authority.AuthorityEvent.AddressAllocated;
 import io.selvedge.actors.authority.AuthorityEvent.NodeNamed;
-import io.selvedge.actors.authority.AuthorityState.Founded;
+import io.selvedge.actors.authority.AuthorityState.Created;
+import io.selvedge.actors.authority.ReferenceAuthority.Decision;
+import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.Intent;
@@ -37,96 +37,96 @@ final class ReferencePublisher {
     static final int MTU = 1400;
 
     /**
-     * The host number of the first allocated fabric address. Lower addresses are reserved for manual use.
+     * The host number of the first allocated fabric address. Lower addresses are reserved for
+     * manual use.
      */
     private static final long FIRST_ADDRESS = 10;
 
-    private final Wish wish;
+    private final DesiredState desired;
     private final Intent intent;
     private final RandomGenerator random;
-    private final AuthorityDraft draft;
-    private final Publications publications;
+    private final AuthorityStateBuilder builder;
+    private final ReferencePublications publications;
     private final List<String> problems = new ArrayList<>();
 
-    /**
-     * The uids, by node name, of the declared nodes that have both a uid and a fabric address.
-     */
+    /** The uids, by node name, of the declared nodes that have both a uid and a fabric address. */
     private final TreeMap<String, String> present = new TreeMap<>();
 
-    private final Founded state;
+    private final Created state;
 
-    ReferencePublisher(Founded state, Wish wish, RandomGenerator random) {
+    ReferencePublisher(Created state, DesiredState desired, RandomGenerator random) {
         this.state = state;
-        this.wish = wish;
-        this.intent = wish.intent();
+        this.desired = desired;
+        this.intent = desired.intent();
         this.random = random;
-        this.draft = AuthorityDraft.of(state);
-        this.publications = new Publications(draft, state.cluster());
+        this.builder = AuthorityStateBuilder.of(state);
+        this.publications = new ReferencePublications(builder, state.cluster());
     }
 
-    /**
-     * Computes the decision. Revocations are published before any grants.
-     */
+    /** Computes the decision. Revocations are published before any grants. */
     Decision decide() {
         intent.nodes().values().forEach(this::identify);
-        revokeTheVanished();
+        revokeRemovedNodes();
         publishSettings();
         publishGrants();
         publishCommunities();
-        publications.publishRosters(draft.publications());
+        publications.publishRosters(builder.publications());
         return new Decision(publications.events(), problems);
     }
 
     private void identify(NodeIntent node) {
-        String known = draft.uid(node.name());
+        String known = builder.uid(node.name());
         String uid = known == null ? newUid(node) : known;
         if (uid == null) {
             return;
         }
         if (!node.uid().isEmpty() && !node.uid().equals(uid)) {
             problems.add(
-                    ("node %s has the uid %s in its manifest, but keeps its existing" + " uid %s; remove metadata.uid")
+                    ("node %s has the uid %s in its manifest, but keeps its existing"
+                                    + " uid %s; remove metadata.uid")
                             .formatted(node.name(), node.uid(), uid));
         }
-        if (draft.address(uid) == null && !allocate(node.name(), uid)) {
+        if (builder.address(uid) == null && !allocate(node.name(), uid)) {
             return;
         }
         present.put(node.name(), uid);
     }
 
     private @Nullable String newUid(NodeIntent node) {
-        if (draft.isTaken(node.uid())) {
+        if (builder.isTaken(node.uid())) {
             problems.add(
-                    ("node %s has the uid %s, which belonged to another node name;" + " give the node a unique uid")
+                    ("node %s has the uid %s, which belonged to another node name;"
+                                    + " give the node a unique uid")
                             .formatted(node.name(), node.uid()));
             return null;
         }
         String uid = node.uid();
-        while (uid.isEmpty() || draft.isTaken(uid)) {
+        while (uid.isEmpty() || builder.isTaken(uid)) {
             uid = "%016x%016x".formatted(random.nextLong(), random.nextLong());
         }
-        publications.happen(new NodeNamed(node.name(), uid));
+        publications.emit(new NodeNamed(node.name(), uid));
         return uid;
     }
 
     private boolean allocate(String name, String uid) {
-        long next = FIRST_ADDRESS + draft.addressCount();
+        long next = FIRST_ADDRESS + builder.addressCount();
         Cidr cidr = state.fabricCidr();
         // The last address is the broadcast address of the prefix.
         if (next >= (1L << (cidr.base().bits() - cidr.length())) - 1) {
             problems.add(
-                    ("cannot allocate an address for node %s: %s is exhausted;" + " create a new fabric for more nodes")
+                    ("cannot allocate an address for node %s: %s is exhausted;"
+                                    + " create a new fabric for more nodes")
                             .formatted(name, cidr));
             return false;
         }
-        publications.happen(new AddressAllocated(uid, cidr.address(next)));
+        publications.emit(new AddressAllocated(uid, cidr.address(next)));
         return true;
     }
 
-    private void revokeTheVanished() {
+    private void revokeRemovedNodes() {
         state.uids()
                 .forEach((name, uid) -> {
-                    var grant = draft.grant(subject(uid));
+                    var grant = builder.grant(subject(uid));
                     if (grant != null && !intent.nodes().containsKey(name)) {
                         revoke(grant.recordKey(), "node %s is no longer declared".formatted(name));
                     }
@@ -134,7 +134,7 @@ final class ReferencePublisher {
     }
 
     private void revoke(RecordKey key, String reason) {
-        if (!draft.isRevoked(key)) {
+        if (!builder.isRevoked(key)) {
             publications.revoke(subject("key:" + key.hex()), new Revocation(key, reason));
         }
     }
@@ -162,28 +162,29 @@ final class ReferencePublisher {
     }
 
     private void publishGrants() {
-        var keys = new GrantableKeys(state, wish.registrations());
+        var keys = new GrantableKeys(state, desired.registrations());
         var communities = communitiesByNode();
-        var backbone = Backbone.of(intent.nodes().values());
+        var backbone = BackboneSelector.of(intent.nodes().values());
         present.forEach((name, uid) -> {
             var node = intent.nodes().get(name);
-            var address = draft.address(uid);
+            var address = builder.address(uid);
             if (node == null || address == null) {
                 return;
             }
             var subject = subject(uid);
-            var last = draft.grant(subject);
+            var last = builder.grant(subject);
             var scope = new Scope.OfNode(subject);
             switch (keys.of(name, last)) {
                 case GrantableKeys.Keys(var pair) -> {
-                    var in = communities.getOrDefault(name, new TreeSet<>());
+                    var memberships = communities.getOrDefault(name, new TreeSet<>());
                     var peers = subjects(backbone.getOrDefault(name, new TreeSet<>()));
-                    publications.publish(scope, subject, grant(node, address, in, peers, pair));
+                    publications.publish(
+                            scope, subject, grant(node, address, memberships, peers, pair));
                 }
                 case GrantableKeys.None(var problem) -> {
                     problems.add(problem);
-                    if (last != null && !draft.isRevoked(last.recordKey())) {
-                        publications.keep(scope, last.type(), subject);
+                    if (last != null && !builder.isRevoked(last.recordKey())) {
+                        publications.retain(scope, last.type(), subject);
                     }
                 }
             }
@@ -199,7 +200,7 @@ final class ReferencePublisher {
         return new NodeGrant(
                 node.name(),
                 node.roles(),
-                Backbone.site(node),
+                BackboneSelector.site(node),
                 node.zone(),
                 node.region(),
                 address,
@@ -210,17 +211,18 @@ final class ReferencePublisher {
                 keys.recordKey(),
                 keys.ikeKey(),
                 keys.possession(),
-                CloudAccess.PODS,
+                CloudAccess.PODS_ONLY,
                 0);
     }
 
     private Map<String, SortedSet<String>> communitiesByNode() {
         var names = new HashMap<String, SortedSet<String>>();
-        String own = state.cluster() + ".";
+        String clusterPrefix = state.cluster() + ".";
         for (var community : intent.communities().values()) {
             for (var member : community.members()) {
-                if (member.startsWith(own)) {
-                    names.computeIfAbsent(member.substring(own.length()), _ -> new TreeSet<>())
+                if (member.startsWith(clusterPrefix)) {
+                    names.computeIfAbsent(
+                                    member.substring(clusterPrefix.length()), _ -> new TreeSet<>())
                             .add(community.name());
                 }
             }
@@ -246,7 +248,8 @@ final class ReferencePublisher {
                 String uid = present.get(member.substring(member.indexOf('.') + 1));
                 if (uid == null || !member.startsWith(state.cluster() + ".")) {
                     problems.add(
-                            ("Community %s lists %s, which is not a node of the" + " fabric; add the node or remove the member")
+                            ("Community %s lists %s, which is not a node of the"
+                                            + " fabric; add the node or remove the member")
                                     .formatted(community.name(), member));
                 } else {
                     members.add(subject(uid));
@@ -260,7 +263,7 @@ final class ReferencePublisher {
         for (var payload : state.published().values()) {
             if (payload instanceof Community(var name, _)
                     && !intent.communities().containsKey(name)) {
-                publications.bury(
+                publications.publishUnlisted(
                         new Scope.OfCommunity(name),
                         subject("community:" + name),
                         new Community(name, new TreeSet<>()));

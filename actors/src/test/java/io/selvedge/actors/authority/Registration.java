@@ -10,7 +10,9 @@ import io.selvedge.replication.record.RecordVerifier;
 
 /**
  * The public keys that a node was registered with.
- * @param possession the node's {@link ProofOfPossession} for the authority, or empty if there is none
+ *
+ * @param possession the node's {@link ProofOfPossession} for the authority, or empty if there is
+ *     none
  */
 public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession) {
     public Registration(RecordKey recordKey, IkeKey ikeKey) {
@@ -20,9 +22,9 @@ public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession)
     /**
      * Returns whether the proof of possession is either absent or valid for the given authority.
      */
-    boolean isHonest(RecordKey authority) {
+    boolean hasNoInvalidProof(RecordKey authority) {
         return possession.size() == 0
-                || ProofOfPossession.holds(
+                || ProofOfPossession.verify(
                         authority, recordKey, ikeKey, possession, new RecordVerifier());
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import static io.selvedge.actors.authority.Journals.RECEIVED;
+import static io.selvedge.actors.authority.SampleJournals.RECEIVED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.MemoryAuthority.Faults;
@@ -24,7 +24,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that each report of a node is journaled exactly once by its Node entity and by its Tunnel entity, despite lost, duplicated and reordered messages.
+ * Checks that each report of a node is journaled exactly once by its Node entity and by its Tunnel
+ * entity, despite lost, duplicated and reordered messages.
  */
 class TunnelReportsProperties {
     private static final int REPORTS = 300;
@@ -33,22 +34,22 @@ class TunnelReportsProperties {
             new EntityId(EntityKind.TUNNEL, "beijing/uid-1|beijing/uid-3");
 
     @Property(tries = 100)
-    void eachReportIsJournaledOnceAndATunnelHearsInOrder(@ForAll long seed) {
+    void journalsEachReportOnceAndInOrder(@ForAll long seed) {
         var random = new Random(seed);
         var authority =
                 new MemoryAuthority(
-                        "beijing", new CheapSigner(Wishes.keys(99, 0).recordKey()), random);
+                        "beijing", new CheapSigner(FabricFixture.keys(99, 0).recordKey()), random);
         authority.send(open(1));
         authority.settle();
         var batches = batches(random);
-        var late = new ArrayList<>(batches);
-        Collections.shuffle(late, random);
-        authority.suffer(new Faults(0.3, 0.3, 0.3));
-        late.forEach(batch -> authority.send(take(batch)));
+        var shuffled = new ArrayList<>(batches);
+        Collections.shuffle(shuffled, random);
+        authority.injectFaults(new Faults(0.3, 0.3, 0.3));
+        shuffled.forEach(batch -> authority.send(take(batch)));
         authority.settle();
-        authority.suffer(Faults.NONE);
+        authority.injectFaults(Faults.NONE);
         for (int pass = 0; pass < 5; pass++) { // a Node entity with a full backlog accepts the rest
-                                               // on a resend
+            // on a resend
             for (var batch : batches) {
                 authority.send(take(batch));
                 authority.settle();
@@ -66,16 +67,14 @@ class TunnelReportsProperties {
         assertThat(((NodeState) authority.state(NODE)).past().untold()).isEmpty();
     }
 
-    /**
-     * Returns batches that overlap, as they do when a node resends reports.
-     */
+    /** Returns batches that overlap, as they do when a node resends reports. */
     private static List<Batch> batches(Random random) {
         var batches = new ArrayList<Batch>();
         for (int next = 1; next <= REPORTS; ) {
             int first = Math.max(1, next - random.nextInt(5));
-            int many = Math.min(REPORTS + 1 - first, 6 + random.nextInt(60));
-            batches.add(Journals.relayed(first, many));
-            next = first + many;
+            int count = Math.min(REPORTS + 1 - first, 6 + random.nextInt(60));
+            batches.add(SampleJournals.relayed(first, count));
+            next = first + count;
         }
         return batches;
     }

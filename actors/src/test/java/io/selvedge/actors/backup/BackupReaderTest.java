@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class BackupReaderTest {
     @Test
-    void aNumberThatNobodyCanHoldIsDamage() {
+    void rejectsOutOfRangeNumberAsCorrupt() {
         var text = new ByteArrayInputStream("[1E99999999999]\n".getBytes(StandardCharsets.UTF_8));
 
         assertThatThrownBy(() -> new BackupReader("backup", text))

@@ -16,21 +16,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that an entity receives messages in order, each only after the previous message has been processed.
+ * Checks that an entity receives messages in order, each only after the previous message has been
+ * processed.
  */
 class CommandQueueTest {
     @Test
-    void whatComesMeanwhileWaitsForItsTurn() {
-        var heard = new ArrayList<EntityMessage>();
-        var gate = new AtomicReference<CommandQueue>();
+    void queuesCommandsWhileEntityIsBusy() {
+        var received = new ArrayList<EntityMessage>();
+        var queue = new AtomicReference<CommandQueue>();
         var entity =
                 BehaviorTestKit.create(
                         Behaviors.<EntityMessage>setup(context -> {
-                            gate.set(new CommandQueue(context.getSelf()));
+                            queue.set(new CommandQueue(context.getSelf()));
                             return Behaviors.intercept(
-                                    gate::get,
+                                    queue::get,
                                     Behaviors.receiveMessage(message -> {
-                                        heard.add(message);
+                                        received.add(message);
                                         return Behaviors.same();
                                     }));
                         }));
@@ -38,20 +39,20 @@ class CommandQueueTest {
         entity.run(order(1));
         entity.run(order(2));
         entity.run(order(3));
-        assertThat(heard).containsExactly(order(1));
+        assertThat(received).containsExactly(order(1));
 
         for (int turn = 2; turn <= 3; turn++) {
-            gate.get().done();
+            queue.get().done();
             entity.selfInbox().expectMessage(new Next());
             entity.run(new Next());
-            assertThat(heard).hasSize(turn).endsWith(order(turn));
+            assertThat(received).hasSize(turn).endsWith(order(turn));
         }
-        gate.get().done();
+        queue.get().done();
         assertThat(entity.selfInbox().hasMessages()).isFalse();
     }
 
     private static EntityMessage order(int revision) {
-        var mandate = new IntentVersion(1, revision);
-        return new Order(new ResourceCommand.Remove(EntityKind.COMMUNITY, mandate), null);
+        var version = new IntentVersion(1, revision);
+        return new Order(new ResourceCommand.Remove(EntityKind.COMMUNITY, version), null);
     }
 }

@@ -17,8 +17,8 @@ import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.serialization.EventExamples;
-import io.selvedge.actors.serialization.JournalModule;
-import io.selvedge.actors.sharding.Sharding;
+import io.selvedge.actors.serialization.JournalJacksonModule;
+import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Hlc;
 import io.selvedge.model.Report.Stage;
@@ -37,7 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests the serialization and HMAC authentication of the report commands and receipts that are sent between cloud nodes.
+ * Tests the serialization and HMAC authentication of the report commands and receipts that are sent
+ * between cloud nodes.
  */
 class EntityMessageTest {
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30.125Z");
@@ -46,8 +47,9 @@ class EntityMessageTest {
             ActorTestKit.create(
                     ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
                             .withFallback(
-                                    ConfigFactory.parseResources(Sharding.class, "sharding.conf"))
-                            .withFallback(JournalModule.settings())
+                                    ConfigFactory.parseResources(
+                                            AuthoritySharding.class, "sharding.conf"))
+                            .withFallback(JournalJacksonModule.settings())
                             .withFallback(ConfigFactory.load())
                             .resolve());
 
@@ -61,7 +63,7 @@ class EntityMessageTest {
                 EventExamples.reports().stream()
                         .map(report -> new TimestampedReport(AT, new Hlc(7, 1), report))
                         .toList();
-        var account =
+        var origin =
                 new ReportOrigin(
                         EDGE,
                         new ReportId(1, 2),
@@ -74,7 +76,7 @@ class EntityMessageTest {
                 new NodeCommand.Open(new Hello(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.Take(new Batch(1, 2, 3, reports), AT),
                 new NodeCommand.Told(EDGE, new ReportId(1, 2)),
-                new TunnelCommand.Hear(EDGE, List.of(new TunnelReport(Stage.MOVED, account))));
+                new TunnelCommand.Hear(EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
     }
 
     static Stream<Receipt> receipts() {
@@ -83,29 +85,29 @@ class EntityMessageTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void commandsArriveAsTheyWereSent(EntityCommand command) {
+    void roundTripsCommands(EntityCommand command) {
         var sent = new Order(command, null);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }
 
     @ParameterizedTest
     @MethodSource("commands")
-    void whatIsNotSealedByACloudNodeIsDropped(EntityCommand command) throws Exception {
+    void rejectsMessageWithoutValidHmac(EntityCommand command) throws Exception {
         var serialization = SerializationExtension.get(KIT.system());
-        var sealed = serialization.serializerFor(Order.class);
-        var manifest = Serializers.manifestFor(sealed, new Order(command, null));
-        byte[] bytes = sealed.toBinary(new Order(command, null));
-        assertThat(serialization.deserialize(bytes, sealed.identifier(), manifest).isSuccess())
+        var serializer = serialization.serializerFor(Order.class);
+        var manifest = Serializers.manifestFor(serializer, new Order(command, null));
+        byte[] bytes = serializer.toBinary(new Order(command, null));
+        assertThat(serialization.deserialize(bytes, serializer.identifier(), manifest).isSuccess())
                 .isTrue();
 
         bytes[bytes.length - 1] ^= 1;
-        assertThat(serialization.deserialize(bytes, sealed.identifier(), manifest).isFailure())
+        assertThat(serialization.deserialize(bytes, serializer.identifier(), manifest).isFailure())
                 .as("changed")
                 .isTrue();
         bytes[bytes.length - 1] ^= 1;
-        var unsealed = Arrays.copyOfRange(bytes, 32, bytes.length);
-        for (int cborOrJson : List.of(33, 31, sealed.identifier())) {
-            assertThat(serialization.deserialize(unsealed, cborOrJson, manifest).isFailure())
+        var withoutHmac = Arrays.copyOfRange(bytes, 32, bytes.length);
+        for (int cborOrJson : List.of(33, 31, serializer.identifier())) {
+            assertThat(serialization.deserialize(withoutHmac, cborOrJson, manifest).isFailure())
                     .as("by serializer %d", cborOrJson)
                     .isTrue();
         }
@@ -113,7 +115,7 @@ class EntityMessageTest {
 
     @ParameterizedTest
     @MethodSource("receipts")
-    void receiptsArriveAsTheyWereSent(Receipt receipt) {
+    void roundTripsReceipts(Receipt receipt) {
         var sent = new Outcome(3, List.of("a problem"), List.of(), receipt);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }

@@ -4,14 +4,14 @@ package io.selvedge.actors.behavior;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.MemoryAuthority;
-import io.selvedge.actors.authority.Wishes;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.entity.Query;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
@@ -31,47 +31,49 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that an entity that has acknowledged its desired state is only sent changes, unless another reconciler has sent commands in the meantime.
+ * Checks that an entity that has acknowledged its desired state is only sent changes, unless
+ * another reconciler has sent commands in the meantime.
  */
 class IntentReconcilerTest {
-    private static final Wishes WISHES = Wishes.of(0, 1, 2, 3).community("red", 1, 2);
+    private static final FabricFixture FABRIC = FabricFixture.of(0, 1, 2, 3).community("red", 1, 2);
 
     private final MemoryAuthority authority =
-            new MemoryAuthority("beijing", EntitiesContract.SIGNER, new Random(1));
-    private final Overheard entities = new Overheard(new MemoryEntities(authority));
-    private final IntentReconciler feed = new IntentReconciler(entities, "beijing", new Random(2));
+            new MemoryAuthority("beijing", EntityClientContract.SIGNER, new Random(1));
+    private final RecordingClient entities = new RecordingClient(new MemoryEntities(authority));
+    private final IntentReconciler reconciler =
+            new IntentReconciler(entities, "beijing", new Random(2));
 
     @Test
-    void whatIsWantedAlreadyIsSaidToTheClusterAlone() throws Exception {
-        feed.fulfil(FedFabrics.wish(WISHES));
-        entities.told.clear();
+    void sendsUnchangedIntentOnlyToFabricEntity() throws Exception {
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
+        entities.recipients.clear();
 
-        feed.fulfil(FedFabrics.wish(WISHES));
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
 
-        assertThat(entities.told).extracting(EntityId::kind).containsOnly(EntityKind.CLUSTER);
+        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.CLUSTER);
     }
 
     @Test
-    void aChangeIsSaidToWhomItConcerns() throws Exception {
-        feed.fulfil(FedFabrics.wish(WISHES));
-        entities.told.clear();
+    void sendsChangeOnlyToAffectedEntity() throws Exception {
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
+        entities.recipients.clear();
 
-        feed.fulfil(FedFabrics.wish(WISHES.key(3, 1)));
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC.key(3, 1)));
 
-        assertThat(entities.told)
+        assertThat(entities.recipients)
                 .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
                 .containsExactly(new EntityId(EntityKind.NODE, "beijing/uid-3"));
     }
 
     @Test
-    void aPodThatComesIsSaidToItsServiceAndNothingElseIsDecided() throws Exception {
-        feed.fulfil(withServices("till-a"));
-        entities.told.clear();
-        int before = authority.decided();
+    void sendsNewPodOnlyToItsService() throws Exception {
+        reconciler.reconcile(withServices("till-a"));
+        entities.recipients.clear();
+        int before = authority.eventCount();
 
-        feed.fulfil(withServices("till-b"));
+        reconciler.reconcile(withServices("till-b"));
 
-        assertThat(entities.told)
+        assertThat(entities.recipients)
                 .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
                 .containsExactly(new EntityId(EntityKind.SERVICE, "shop/till"));
         assertThat(authority.since(before).stream().map(each -> each.event()))
@@ -80,52 +82,51 @@ class IntentReconcilerTest {
     }
 
     @Test
-    void aServiceThatIsAsItWasFollowsTheNodesOfItsPods() throws Exception {
-        var wish = withServices("till-a");
-        var few = FedFabrics.wish(Wishes.of(0)).intent();
-        feed.fulfil(
-                new IntentReconciler.Wish(
+    void updatesUnchangedServiceWhenNodeOfItsPodsIsAdded() throws Exception {
+        var desired = withServices("till-a");
+        var few = ReconcilerFixtures.desiredState(FabricFixture.of(0)).intent();
+        reconciler.reconcile(
+                new IntentReconciler.DesiredState(
                         new Intent(
                                 few.fabric(),
                                 few.nodes(),
                                 few.communities(),
-                                wish.intent().services()),
-                        wish.keys(),
-                        wish.localRoutes()));
+                                desired.intent().services()),
+                        desired.keys(),
+                        desired.localRoutes()));
 
-        feed.fulfil(wish);
+        reconciler.reconcile(desired);
 
-        assertThat(FedFabrics.said(feed.published(), ServiceSpec.class))
+        assertThat(ReconcilerFixtures.payloads(reconciler.published(), ServiceSpec.class))
                 .flatExtracting(ServiceSpec::pods)
                 .hasSize(2)
                 .allMatch(pod -> pod.node() != null);
     }
 
     /**
-     * A stale command can arrive when a host that was removed from the cluster delivers its queued messages.
+     * A stale command can arrive when a host that was removed from the cluster delivers its queued
+     * messages.
      */
     @Test
-    void whatWasHeardTooLateIsSaidAgain() throws Exception {
-        feed.fulfil(withServices("till-a"));
-        var late = entities.last(EntityKind.SERVICE);
-        feed.fulfil(withServices("till-b"));
-        entities.send(late);
+    void correctsStaleCommandOnResend() throws Exception {
+        reconciler.reconcile(withServices("till-a"));
+        var stale = entities.last(EntityKind.SERVICE);
+        reconciler.reconcile(withServices("till-b"));
+        entities.send(stale);
 
-        feed.repeat();
-        feed.fulfil(withServices("till-b"));
+        reconciler.forceResend();
+        reconciler.reconcile(withServices("till-b"));
 
-        assertThat(FedFabrics.said(feed.published(), ServiceSpec.class))
+        assertThat(ReconcilerFixtures.payloads(reconciler.published(), ServiceSpec.class))
                 .filteredOn(service -> service.name().equals("till"))
                 .flatExtracting(ServiceSpec::pods)
                 .extracting(ServiceSpec.Pod::name)
                 .containsExactly("till-b");
     }
 
-    /**
-     * Returns a desired state with two services, of which {@code till} has the given pod.
-     */
-    private static IntentReconciler.Wish withServices(String pod) {
-        var wish = FedFabrics.wish(WISHES);
+    /** Returns a desired state with two services, of which {@code till} has the given pod. */
+    private static IntentReconciler.DesiredState withServices(String pod) {
+        var desired = ReconcilerFixtures.desiredState(FABRIC);
         var services = new TreeMap<String, ServiceIntent>();
         for (var name : List.of("desk", "till")) {
             var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
@@ -141,14 +142,15 @@ class IntentReconcilerTest {
             services.put(
                     "shop/" + name,
                     new ServiceIntent(
-                            ServiceSpec.gone("shop", name).reachedBy(List.of(), new TreeSet<>()),
+                            ServiceSpec.tombstone("shop", name)
+                                    .withFrontend(List.of(), new TreeSet<>()),
                             pods));
         }
-        var intent = wish.intent();
-        return new IntentReconciler.Wish(
+        var intent = desired.intent();
+        return new IntentReconciler.DesiredState(
                 new Intent(intent.fabric(), intent.nodes(), intent.communities(), services),
-                wish.keys(),
-                wish.localRoutes());
+                desired.keys(),
+                desired.localRoutes());
     }
 
     /**
@@ -156,51 +158,48 @@ class IntentReconcilerTest {
      */
     @ParameterizedTest
     @EnumSource(RemovalReason.class)
-    void whoGoesIsRememberedWithTheReason(RemovalReason why) throws Exception {
-        feed.fulfil(FedFabrics.wish(WISHES));
-        var gone = why == RemovalReason.REVOKED ? List.of("node3") : List.<String>of();
-        var less = FedFabrics.wish(Wishes.of(0, 1, 2).community("red", 1, 2));
+    void journalsReasonForNodeRemoval(RemovalReason reason) throws Exception {
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
+        var gone = reason == RemovalReason.REVOKED ? List.of("node3") : List.<String>of();
+        var less =
+                ReconcilerFixtures.desiredState(FabricFixture.of(0, 1, 2).community("red", 1, 2));
 
-        feed.fulfil(
-                new IntentReconciler.Wish(
+        reconciler.reconcile(
+                new IntentReconciler.DesiredState(
                         less.intent(), less.keys(), new TreeSet<>(gone), less.localRoutes()));
 
         assertThat(authority.history().stream().map(each -> each.event()))
                 .filteredOn(NodeEvent.Removed.class::isInstance)
                 .extracting(event -> ((NodeEvent.Removed) event).why())
-                .containsExactly(why);
+                .containsExactly(reason);
     }
 
     @Test
-    void whatOthersChangedIsChangedBack() throws Exception {
-        feed.fulfil(FedFabrics.wish(WISHES));
+    void revertsChangesByAnotherReconciler() throws Exception {
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
         var other = new IntentReconciler(new MemoryEntities(authority), "beijing", new Random(3));
-        other.fulfil(FedFabrics.wish(WISHES.key(3, 1)));
+        other.reconcile(ReconcilerFixtures.desiredState(FABRIC.key(3, 1)));
 
-        feed.fulfil(FedFabrics.wish(WISHES));
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
 
-        assertThat(FedFabrics.said(feed.published(), NodeGrant.class))
+        assertThat(ReconcilerFixtures.payloads(reconciler.published(), NodeGrant.class))
                 .extracting(NodeGrant::recordKey)
-                .contains(Wishes.keys(3, 0).recordKey());
+                .contains(FabricFixture.keys(3, 0).recordKey());
     }
 
-    /**
-     * Records every command and its recipient before passing the command on.
-     */
-    private static final class Overheard implements Entities {
-        private final List<EntityId> told = new ArrayList<>();
-        private final List<CommandEnvelope> said = new ArrayList<>();
-        private final Entities entities;
+    /** Records every command and its recipient before passing the command on. */
+    private static final class RecordingClient implements EntityClient {
+        private final List<EntityId> recipients = new ArrayList<>();
+        private final List<CommandEnvelope> sent = new ArrayList<>();
+        private final EntityClient entities;
 
-        Overheard(Entities entities) {
+        RecordingClient(EntityClient entities) {
             this.entities = entities;
         }
 
-        /**
-         * Returns the last command that was sent to an entity of the given kind.
-         */
+        /** Returns the last command that was sent to an entity of the given kind. */
         CommandEnvelope last(EntityKind kind) {
-            return said.reversed().stream()
+            return sent.reversed().stream()
                     .filter(envelope -> envelope.to().kind() == kind)
                     .findFirst()
                     .orElseThrow();
@@ -208,13 +207,14 @@ class IntentReconcilerTest {
 
         @Override
         public CompletionStage<Outcome> send(CommandEnvelope envelope) {
-            told.add(envelope.to());
-            said.add(envelope);
+            recipients.add(envelope.to());
+            sent.add(envelope);
             return entities.send(envelope);
         }
 
         @Override
-        public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query) {
+        public <R extends QueryResult> CompletionStage<R> ask(
+                EntityId entity, EntityQuery<R> query) {
             return entities.ask(entity, query);
         }
     }

@@ -5,9 +5,9 @@ package io.selvedge.actors.behavior;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.MemoryAuthority;
-import io.selvedge.actors.authority.MemoryAuthority.Journaled;
-import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.HashMap;
@@ -16,35 +16,35 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs the entity contract with the in-memory entities that the simulations use.
- */
-class MemoryEntitiesTest extends EntitiesContract {
-    private final Map<String, List<Journaled>> journals = new HashMap<>();
+/** Runs the entity contract with the in-memory entities that the simulations use. */
+class MemoryEntitiesTest extends EntityClientContract {
+    private final Map<String, List<JournaledEvent>> journals = new HashMap<>();
 
     @Override
-    Lived live(String journal, Wishes wishes, List<SignedRecord> held) throws Exception {
+    RunResult run(String journal, FabricFixture fabric, List<SignedRecord> stored)
+            throws Exception {
         var authority = new MemoryAuthority("beijing", SIGNER, new Random(2));
         authority.restore(journals.getOrDefault(journal, List.of()));
-        var feed = new IntentReconciler(new MemoryEntities(authority), "beijing", new Random(1));
-        feed.find(held);
-        var problems = feed.fulfil(FedFabrics.wish(wishes));
+        var reconciler =
+                new IntentReconciler(new MemoryEntities(authority), "beijing", new Random(1));
+        reconciler.recoverRecords(stored);
+        var problems = reconciler.reconcile(ReconcilerFixtures.desiredState(fabric));
         journals.put(journal, authority.history());
-        return new Lived(feed.published(), authority.decided(), problems);
+        return new RunResult(reconciler.published(), authority.eventCount(), problems);
     }
 
     @Test
-    void whatIsCutOffIsDecidedWhenItIsSaidAgain() throws Exception {
+    void completesInterruptedReconcileOnRetry() throws Exception {
         var authority = new MemoryAuthority("beijing", SIGNER, new Random(2));
         var entities = new MemoryEntities(authority);
-        var feed = new IntentReconciler(entities, "beijing", new Random(1));
-        var wish = FedFabrics.wish(Wishes.of(0, 1));
+        var reconciler = new IntentReconciler(entities, "beijing", new Random(1));
+        var desired = ReconcilerFixtures.desiredState(FabricFixture.of(0, 1));
         for (int failures = 0; failures < 3; failures++) {
             entities.failNext(1);
-            assertThatThrownBy(() -> feed.fulfil(wish))
-                    .isInstanceOf(IntentReconciler.Unanswered.class);
+            assertThatThrownBy(() -> reconciler.reconcile(desired))
+                    .isInstanceOf(IntentReconciler.NoReplyException.class);
         }
-        feed.fulfil(wish);
-        assertThat(FedFabrics.said(feed.published(), NodeGrant.class)).hasSize(2);
+        reconciler.reconcile(desired);
+        assertThat(ReconcilerFixtures.payloads(reconciler.published(), NodeGrant.class)).hasSize(2);
     }
 }

@@ -9,15 +9,15 @@ import akka.serialization.SerializationExtension;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.resource.ResourceCommand;
-import io.selvedge.actors.serialization.JournalModule;
-import io.selvedge.actors.sharding.Sharding;
+import io.selvedge.actors.serialization.JournalJacksonModule;
+import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cause;
 import io.selvedge.model.Cidr;
@@ -59,26 +59,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that every message between cloud nodes fits in one Artery frame, in a fabric of 10,000 nodes.
+ * Checks that every message between cloud nodes fits in one Artery frame, in a fabric of 10,000
+ * nodes.
  */
 @Tag("slow")
 class MessageSizeTest {
     private static final int NODES = 10_000;
-    private static final int TOGETHER = 100;
+    private static final int COMMUNITY_SIZE = 100;
 
-    /**
-     * The bytes of a frame that are reserved for the sender and recipient addresses.
-     */
-    private static final int ENVELOPE = 4 * 1024;
+    /** The bytes of a frame that are reserved for the sender and recipient addresses. */
+    private static final int ENVELOPE_BYTES = 4 * 1024;
 
-    private static final EntityCores CORES =
-            new EntityCores("beijing", new CheapSigner(new RecordKey(Bytes.of(new byte[32]))));
+    private static final EntityFactory ENTITY_FACTORY =
+            new EntityFactory("beijing", new CheapSigner(new RecordKey(Bytes.of(new byte[32]))));
     private static final ActorTestKit KIT =
             ActorTestKit.create(
                     ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
                             .withFallback(
-                                    ConfigFactory.parseResources(Sharding.class, "sharding.conf"))
-                            .withFallback(JournalModule.settings())
+                                    ConfigFactory.parseResources(
+                                            AuthoritySharding.class, "sharding.conf"))
+                            .withFallback(JournalJacksonModule.settings())
                             .withFallback(ConfigFactory.load())
                             .resolve());
 
@@ -88,44 +88,46 @@ class MessageSizeTest {
     }
 
     @Test
-    void eachFitsAFrameWhateverTheSizeOfTheFabric() throws Exception {
-        var heaviest = new TreeMap<String, Integer>();
+    void fitsEveryMessageInOneFrameInLargeFabric() throws Exception {
+        var maxSizes = new TreeMap<String, Integer>();
         var before = entities();
-        var feed = new IntentReconciler(before, "beijing", new Random(1));
-        assertThat(feed.fulfil(wish(0, NODES))).allMatch(problem -> problem.contains("key"));
-        feed.fulfil(wish(NODES / 2, NODES + NODES / 2));
+        var reconciler = new IntentReconciler(before, "beijing", new Random(1));
+        assertThat(reconciler.reconcile(desiredState(0, NODES)))
+                .allMatch(problem -> problem.contains("key"));
+        reconciler.reconcile(desiredState(NODES / 2, NODES + NODES / 2));
         report(before);
-        before.heaviest().forEach((kind, size) -> heaviest.merge(kind, size, Math::max));
+        before.maxSizes().forEach((kind, size) -> maxSizes.merge(kind, size, Math::max));
 
         var lost = entities();
-        feed = new IntentReconciler(lost, "beijing", new Random(2));
-        feed.find(revocationsAndMore(before.published()));
-        assertThat(feed.published()).isNotEmpty();
-        lost.heaviest().forEach((kind, size) -> heaviest.merge(kind, size, Math::max));
+        reconciler = new IntentReconciler(lost, "beijing", new Random(2));
+        reconciler.recoverRecords(recordsToRecover(before.published()));
+        assertThat(reconciler.published()).isNotEmpty();
+        lost.maxSizes().forEach((kind, size) -> maxSizes.merge(kind, size, Math::max));
 
-        System.out.printf("FIGURE largest messages of %d nodes, bytes: %s%n", NODES, heaviest);
-        assertThat(heaviest.keySet()).containsAll(commands());
+        System.out.printf("FIGURE largest messages of %d nodes, bytes: %s%n", NODES, maxSizes);
+        assertThat(maxSizes.keySet()).containsAll(commands());
         long frame =
                 ConfigFactory.defaultReference()
                         .getBytes(
                                 "selvedge.cluster.akka.remote.artery.advanced.maximum-frame-size");
-        assertThat(heaviest)
+        assertThat(maxSizes)
                 .allSatisfy((kind, size) ->
-                        assertThat(size).as(kind).isLessThan((int) frame - ENVELOPE));
+                        assertThat(size).as(kind).isLessThan((int) frame - ENVELOPE_BYTES));
     }
 
-    private static WeighedEntities entities() {
+    private static MessageSizeRecorder entities() {
         var serialization = SerializationExtension.get(KIT.system());
-        return new WeighedEntities(
-                CORES,
+        return new MessageSizeRecorder(
+                ENTITY_FACTORY,
                 message -> serialization.serialize(message).get().length,
                 KIT.<EntityMessage.Sight>createTestProbe().ref());
     }
 
     /**
-     * Returns the records from which a lost authority is recovered: all records outside node scopes, and a sample of the records in node scopes.
+     * Returns the records from which a lost authority is recovered: all records outside node
+     * scopes, and a sample of the records in node scopes.
      */
-    private static List<SignedRecord> revocationsAndMore(List<SignedRecord> published) {
+    private static List<SignedRecord> recordsToRecover(List<SignedRecord> published) {
         return Stream.concat(
                         published.stream()
                                 .filter(record -> !(record.scope() instanceof Scope.OfNode)),
@@ -135,9 +137,7 @@ class MessageSizeTest {
                 .toList();
     }
 
-    /**
-     * Returns the names of all entity command types.
-     */
+    /** Returns the names of all entity command types. */
     private static List<String> commands() {
         return Stream.of(
                         FabricCommand.class,
@@ -151,9 +151,10 @@ class MessageSizeTest {
     }
 
     /**
-     * Sends as many reports about one tunnel as a Node entity can queue, each with a cause of maximum length.
+     * Sends as many reports about one tunnel as a Node entity can queue, each with a cause of
+     * maximum length.
      */
-    private static void report(WeighedEntities entities) {
+    private static void report(MessageSizeRecorder entities) {
         var node = new Subject("beijing", uid(NODES)).toString();
         var at = Instant.EPOCH;
         entities.send(new CommandEnvelope(node, new NodeCommand.Open(new Hello(1, 0), at)));
@@ -164,14 +165,15 @@ class MessageSizeTest {
             var reported = new TimestampedReport(at, new Hlc(number, 0), report);
             var batch = new Batch(1, 1, number, List.of(reported));
             entities.send(new CommandEnvelope(node, new NodeCommand.Take(batch, at)));
-            entities.cutOff(EntityKind.TUNNEL);
+            entities.disconnect(EntityKind.TUNNEL);
         }
     }
 
     /**
-     * Returns a desired state with the nodes numbered {@code from} (inclusive) to {@code to} (exclusive). The first two nodes have the same keys.
+     * Returns a desired state with the nodes numbered {@code from} (inclusive) to {@code to}
+     * (exclusive). The first two nodes have the same keys.
      */
-    private static IntentReconciler.Wish wish(int from, int to) {
+    private static IntentReconciler.DesiredState desiredState(int from, int to) {
         var nodes = new TreeMap<String, NodeIntent>();
         var keys = new TreeMap<String, NodeKeys>();
         var communities = new TreeMap<String, CommunityIntent>();
@@ -180,13 +182,13 @@ class MessageSizeTest {
             var name = "edge-" + node + ".plant.example.com";
             nodes.put(name, node(name, node));
             keys.put(name, keys(Math.max(node, from + 1)));
-            var line = "line-" + node / TOGETHER;
+            var line = "line-" + node / COMMUNITY_SIZE;
             communities.merge(
                     line,
                     new CommunityIntent(line, new TreeSet<>(List.of("beijing." + name))),
                     (one, other) ->
                             new CommunityIntent(line, union(one.members(), other.members())));
-            if (node % TOGETHER == 0) {
+            if (node % COMMUNITY_SIZE == 0) {
                 services.put("shop/till-" + node, service("till-" + node, name));
             }
         }
@@ -198,7 +200,7 @@ class MessageSizeTest {
                         new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
                         new TreeMap<>(),
                         new TreeSet<>(List.of(pool)));
-        return new IntentReconciler.Wish(
+        return new IntentReconciler.DesiredState(
                 new Intent(fabric, nodes, communities, services), keys, routes());
     }
 
@@ -228,17 +230,15 @@ class MessageSizeTest {
                                 new TreeSet<>(
                                         List.of(new ServiceSpec.Pod(null, "till-0", null, null)))));
         return new ServiceIntent(
-                ServiceSpec.gone("shop", name)
-                        .reachedBy(
+                ServiceSpec.tombstone("shop", name)
+                        .withFrontend(
                                 List.of(),
                                 new TreeSet<>(
                                         List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 0)))),
                 pods);
     }
 
-    /**
-     * Returns the local routes of a connector, which has a route to the pods of every node.
-     */
+    /** Returns the local routes of a connector, which has a route to the pods of every node. */
     private static SortedSet<Cidr> routes() {
         var routes = new TreeSet<Cidr>();
         for (int node = 0; node < NODES; node++) {

@@ -6,21 +6,21 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.IntentRouter;
 import io.selvedge.actors.authority.MemoryAuthority;
-import io.selvedge.actors.backup.Row;
+import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalRows;
+import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
-import io.selvedge.actors.serialization.EventRows;
+import io.selvedge.actors.serialization.EventRowCodec;
 import io.selvedge.actors.sharding.CloudNode;
-import io.selvedge.actors.sharding.Place;
+import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
@@ -32,7 +32,7 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,79 +54,85 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures how long a single cloud node takes after startup to recover all Node entities without receiving any request. The test uses 200 entities by default, or the number given by {@code -Drecovery.nodes} (see docs/benchmarks.md).
+ * Measures how long a single cloud node takes after startup to recover all Node entities without
+ * receiving any request. The test uses 200 entities by default, or the number given by {@code
+ * -Drecovery.nodes} (see docs/benchmarks.md).
  */
 @Tag("slow")
 class RecoveryScaleTest {
     private static final int NODES = Integer.getInteger("recovery.nodes", 200);
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
-    private static final int WINDOW = 64;
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final int MAX_IN_FLIGHT = 64;
     private static final CheapSigner SIGNER =
             new CheapSigner(new RecordKey(Bytes.of(new byte[32])));
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path folder;
-    private Place place;
+    @TempDir private Path tempDirectory;
+    private CloudNodeLocation location;
 
     @BeforeEach
-    void choosePlace() throws IOException {
-        place = Place.onLoopback("127.0.78.", 1, folder).getFirst();
+    void chooseLocation() throws IOException {
+        location = CloudNodeLocation.onLoopback("127.0.78.", 1, tempDirectory).getFirst();
     }
 
     @Test
-    void fromAFile() throws Exception {
-        recover("h2", TestJournals.file(folder));
+    void recoversAllNodeEntitiesFromH2() throws Exception {
+        recover("h2", TestJournals.file(tempDirectory));
     }
 
     @Test
-    void fromAServer() throws Exception {
-        recover("postgresql", TestJournals.server(POSTGRES.newDatabase(), folder));
+    void recoversAllNodeEntitiesFromPostgres() throws Exception {
+        recover("postgresql", TestJournals.server(POSTGRES.newDatabase(), tempDirectory));
     }
 
     private void recover(String database, JournalSettings settings) throws Exception {
         long events = fill(settings);
-        live(settings, (entities, _) -> lookAtAll(entities));
+        withCloudNode(settings, (entities, _) -> queryAll(entities));
         long started = System.nanoTime();
-        live(
+        withCloudNode(
                 settings,
-                (_, told) -> await("all Node entities to recover").atMost(PATIENCE).until(() -> told.size() == NODES));
+                (_, granted) ->
+                        await("all Node entities to recover")
+                                .atMost(TIMEOUT)
+                                .until(() -> granted.size() == NODES));
         System.out.printf(
-                "FIGURE %s: %d Node entities with %d events recovered %.1f s after" + " the start of their cloud node (target: 10000 in 60 s)%n",
+                "FIGURE %s: %d Node entities with %d events recovered %.1f s after"
+                        + " the start of their cloud node (target: 10000 in 60 s)%n",
                 database, NODES, events, (System.nanoTime() - started) / 1e9);
     }
 
-    private interface Act {
-        void on(Entities entities, Set<Subject> told) throws Exception;
+    private interface EntityAction {
+        void run(EntityClient entities, Set<Subject> granted) throws Exception;
     }
 
-    private void live(JournalSettings settings, Act act) throws Exception {
-        var told = ConcurrentHashMap.<Subject>newKeySet();
-        try (var journal = Journal.open(settings, place.claim())) {
+    private void withCloudNode(JournalSettings settings, EntityAction action) throws Exception {
+        var granted = ConcurrentHashMap.<Subject>newKeySet();
+        try (var journal = Journal.open(settings, location.modeCheck())) {
             var entities =
                     new ShardedEntities(
                             journal,
-                            new EntityCores("beijing", SIGNER),
-                            records -> grants(records, told));
-            var node = new CloudNode(place, journal, entities.sharding());
+                            new EntityFactory("beijing", SIGNER),
+                            records -> collectGranted(records, granted));
+            var node = new CloudNode(location, journal, entities.sharding());
             try {
-                await().atMost(PATIENCE).until(() -> node.up().size() == 1);
-                act.on(entities, told);
+                await().atMost(TIMEOUT).until(() -> node.up().size() == 1);
+                action.run(entities, granted);
             } finally {
-                node.plane.close();
-                await().atMost(PATIENCE).until(() -> node.plane.uptime().isZero());
+                node.clusterManager.close();
+                await().atMost(TIMEOUT).until(() -> node.clusterManager.uptime().isZero());
             }
         }
     }
 
-    private static void grants(List<SignedRecord> records, Set<Subject> told) {
+    private static void collectGranted(List<SignedRecord> records, Set<Subject> granted) {
         records.stream()
                 .map(SignedRecord::header)
                 .filter(header -> RecordType.NODE_GRANT.equals(header.type()))
-                .forEach(header -> told.add(header.subject()));
+                .forEach(header -> granted.add(header.subject()));
     }
 
-    private static CompletableFuture<?> look(Entities entities, int node) {
+    private static CompletableFuture<?> query(EntityClient entities, int node) {
         var id = new EntityId(EntityKind.NODE, new Subject("beijing", "u" + node).toString());
         return entities.ask(id, new PublishedRecords.From(0)).toCompletableFuture();
     }
@@ -134,21 +140,22 @@ class RecoveryScaleTest {
     /**
      * Queries every Node entity, which starts the entity and makes cluster sharding remember it.
      */
-    private static void lookAtAll(Entities entities) {
+    private static void queryAll(EntityClient entities) {
         // The member is Up some time before sharding has started on it.
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> look(entities, 0).get() != null);
-        var asked = new ArrayDeque<CompletionStage<?>>();
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> query(entities, 0).get() != null);
+        var pending = new ArrayDeque<CompletionStage<?>>();
         for (int node = 0; node < NODES; node++) {
-            asked.add(look(entities, node));
-            if (asked.size() >= WINDOW) {
-                asked.remove().toCompletableFuture().join();
+            pending.add(query(entities, node));
+            if (pending.size() >= MAX_IN_FLIGHT) {
+                pending.remove().toCompletableFuture().join();
             }
         }
-        asked.forEach(each -> each.toCompletableFuture().join());
+        pending.forEach(each -> each.toCompletableFuture().join());
     }
 
     /**
-     * Fills the journal with the events of a newly created fabric, and returns the number of events.
+     * Fills the journal with the events of a newly created fabric, and returns the number of
+     * events.
      */
     private long fill(JournalSettings settings) throws Exception {
         var authority = new MemoryAuthority("beijing", SIGNER, new Random(1));
@@ -159,10 +166,11 @@ class RecoveryScaleTest {
         var router = new IntentRouter(intent(), keys);
         int before;
         do {
-            before = authority.decided();
-            var known = authority.directory().orElse(NodeDirectory.UNBORN);
+            before = authority.eventCount();
+            var known = authority.directory().orElse(NodeDirectory.EMPTY);
             for (var envelope :
-                    router.intend(known, new TreeSet<>(), Bytes.of(new byte[32])).outgoing()) {
+                    router.fabricCommands(known, new TreeSet<>(), Bytes.of(new byte[32]))
+                            .outgoing()) {
                 authority.send(envelope);
                 authority.settle();
             }
@@ -171,13 +179,13 @@ class RecoveryScaleTest {
                     .ifPresent(directory ->
                             router.route(directory).outgoing().forEach(authority::send));
             authority.settle();
-        } while (authority.decided() > before);
+        } while (authority.eventCount() > before);
 
-        var system = akka.actor.ActorSystem.create("rows", EventRows.settings());
-        var rows = new EventRows(system).rows(authority.history(), Instant.EPOCH, "test");
+        var system = akka.actor.ActorSystem.create("rows", EventRowCodec.settings());
+        var rows = new EventRowCodec(system).rows(authority.history(), Instant.EPOCH, "test");
         system.terminate();
-        var left = new ArrayDeque<Row>(rows);
-        return JournalRows.fill(settings, place.claim(), left::poll);
+        var left = new ArrayDeque<BackupRow>(rows);
+        return JournalBackups.restore(settings, location.modeCheck(), left::poll);
     }
 
     private static Intent intent() {

@@ -4,16 +4,16 @@ package io.selvedge.actors.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
-import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.Intend;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -28,44 +28,46 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class FabricEntityTest {
-    private static final int MANY = 10_000;
-    private static final IntentVersion MANDATE = new IntentVersion(1, 1);
+    private static final int LARGE_NODE_COUNT = 10_000;
+    private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 1);
 
     private final FabricEntity entity =
-            new FabricEntity(new CheapSigner(Wishes.keys(99, 0).recordKey()));
+            new FabricEntity(new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
     private FabricState state = entity.empty();
 
     @Test
-    void poolsGiveOneBlockOfEachFamilyAndNoneTwice() {
+    void allocatesOneUniquePodCidrPerFamilyFromPools() {
         decide(intend(3, "10.244.0.0/23", "fd00:244::/62"));
 
-        assertThat(given(0).podCidrs()).isEqualTo(Wishes.cidrs("10.244.0.0/24", "fd00:244::/64"));
-        assertThat(given(1).podCidrs())
-                .isEqualTo(Wishes.cidrs("10.244.1.0/24", "fd00:244:0:1::/64"));
-        assertThat(given(0).podCidrs()).isEqualTo(Wishes.cidrs("10.244.0.0/24", "fd00:244::/64"));
-        assertThat(refused(2, claim(2))).contains("the pools are used up");
+        assertThat(allocationOf(0).podCidrs())
+                .isEqualTo(FabricFixture.cidrs("10.244.0.0/24", "fd00:244::/64"));
+        assertThat(allocationOf(1).podCidrs())
+                .isEqualTo(FabricFixture.cidrs("10.244.1.0/24", "fd00:244:0:1::/64"));
+        assertThat(allocationOf(0).podCidrs())
+                .isEqualTo(FabricFixture.cidrs("10.244.0.0/24", "fd00:244::/64"));
+        assertThat(rejection(2, claim(2))).contains("the pools are used up");
     }
 
     @Test
-    void aPodCidrOfAnotherIsRefusedAndFreeWhenItsNodeIsGone() {
+    void rejectsOverlappingPodCidrUntilOwnerIsRemoved() {
         decide(intend(2));
-        var wanted = Wishes.cidrs("10.244.7.0/24");
-        decide(allocate(0, claim(0, wanted)));
+        var requested = FabricFixture.cidrs("10.244.7.0/24");
+        decide(allocate(0, claim(0, requested)));
 
-        assertThat(refused(1, claim(1, Wishes.cidrs("10.244.0.0/16"))))
+        assertThat(rejection(1, claim(1, FabricFixture.cidrs("10.244.0.0/16"))))
                 .contains("overlaps 10.244.7.0/24 of node n0");
 
         decide(intend(2, 1));
-        assertThat(allocated(1, claim(1, wanted)).podCidrs()).isEqualTo(wanted);
+        assertThat(allocated(1, claim(1, requested)).podCidrs()).isEqualTo(requested);
     }
 
     @Test
-    void noKeyIsPublishedForAllToReadInJournalsAndBackups() {
+    void omitsLanKeyFromPublishedSettings() {
         decide(intend(1));
 
         assertThat(
-                        entity.standing(state).stream()
-                                .flatMap(record -> record.statement().stream())
+                        entity.currentRecords(state).stream()
+                                .flatMap(record -> record.decode().stream())
                                 .map(DecodedRecord::payload)
                                 .filter(FabricSettings.class::isInstance))
                 .singleElement()
@@ -74,52 +76,50 @@ class FabricEntityTest {
     }
 
     @Test
-    void aKeyIsOneNodesForEver() {
+    void rejectsKeyOfAnotherNode() {
         decide(intend(2));
         decide(allocate(0, claim(0)));
         var stolen = new AllocationClaim("n1", 1, true, new TreeSet<>(), keys(0));
 
-        assertThat(refused(1, stolen)).contains("a key of another node");
+        assertThat(rejection(1, stolen)).contains("a key of another node");
     }
 
     @Test
-    void anIntentThatWasReadTooEarlyIsRefused() {
+    void rejectsIntentBasedOnStaleRevision() {
         decide(intend(2));
-        var late = intend(1);
+        var stale = intend(1);
 
-        var decision = decide(late);
+        var decision = decide(stale);
 
         assertThat(decision.events()).isEmpty();
         assertThat(decision.problems()).singleElement().asString().contains("read it again");
     }
 
-    /**
-     * Measures allocation for 10,000 nodes. The time limit is far above the measured time.
-     */
+    /** Measures allocation for 10,000 nodes. The time limit is far above the measured time. */
     @Test
-    void tenThousandNodesAreGivenTheirsInSeconds() {
+    void allocatesTenThousandNodesWithinOneMinute() {
         long start = System.nanoTime();
-        decide(intend(MANY, "10.0.0.0/8", "fd00:244::/48"));
-        for (int node = 0; node < MANY; node++) {
+        decide(intend(LARGE_NODE_COUNT, "10.0.0.0/8", "fd00:244::/48"));
+        for (int node = 0; node < LARGE_NODE_COUNT; node++) {
             decide(allocate(node, claim(node)));
         }
         var took = Duration.ofNanos(System.nanoTime() - start);
 
-        System.out.printf("%d nodes admitted and allocated in %s%n", MANY, took);
+        System.out.printf("%d nodes admitted and allocated in %s%n", LARGE_NODE_COUNT, took);
         assertThat(took).isLessThan(Duration.ofSeconds(60));
     }
 
-    private Allocation given(int node) {
+    private NodeAllocation allocationOf(int node) {
         return allocated(node, claim(node));
     }
 
-    private Allocation allocated(int node, AllocationClaim claim) {
+    private NodeAllocation allocated(int node, AllocationClaim claim) {
         var answer = (NodeCommand.Grant) answer(node, claim);
         assertThat(answer.claim()).isEqualTo(claim);
         return answer.allocation();
     }
 
-    private String refused(int node, AllocationClaim claim) {
+    private String rejection(int node, AllocationClaim claim) {
         return ((NodeCommand.Refuse) answer(node, claim)).problem();
     }
 
@@ -127,7 +127,7 @@ class FabricEntityTest {
         return decide(allocate(node, claim)).outgoing().getFirst().command();
     }
 
-    private Decision<FabricEvent> decide(FabricCommand command) {
+    private EntityDecision<FabricEvent> decide(FabricCommand command) {
         var decision = entity.decide(state, command);
         for (var event : decision.events()) {
             state = entity.evolve(state, event);
@@ -136,7 +136,7 @@ class FabricEntityTest {
     }
 
     private static Allocate allocate(int node, AllocationClaim claim) {
-        return new Allocate("uid-" + node, MANDATE, claim);
+        return new Allocate("uid-" + node, INTENT_VERSION, claim);
     }
 
     private static AllocationClaim claim(int node) {
@@ -148,7 +148,7 @@ class FabricEntityTest {
     }
 
     private static NodeKeys keys(int node) {
-        var pair = Wishes.keys(node, node >> 8);
+        var pair = FabricFixture.keys(node, node >> 8);
         return new NodeKeys(pair.recordKey(), pair.ikeKey());
     }
 
@@ -156,21 +156,19 @@ class FabricEntityTest {
         return intend(0, nodes, 0, pools);
     }
 
-    /**
-     * Returns a follow-up intent that removes the nodes numbered below {@code from}.
-     */
+    /** Returns a follow-up intent that removes the nodes numbered below {@code from}. */
     private static Intend intend(int nodes, int from) {
         return intend(1, nodes, from);
     }
 
-    private static Intend intend(long basis, int nodes, int from, String... pools) {
+    private static Intend intend(long baseRevision, int nodes, int from, String... pools) {
         var uids = new TreeMap<String, String>();
         for (int node = from; node < nodes; node++) {
             uids.put("n" + node, "uid-" + node);
         }
-        var dismissed = new TreeSet<String>();
+        var removed = new TreeSet<String>();
         for (int node = 0; node < from; node++) {
-            dismissed.add("n" + node);
+            removed.add("n" + node);
         }
         var podPools = new TreeSet<PodPool>();
         for (var pool : pools) {
@@ -179,16 +177,16 @@ class FabricEntityTest {
         }
         return new Intend(
                 "digest " + uids.keySet(),
-                basis,
+                baseRevision,
                 true,
                 new FabricIntent(
                         "beijing",
-                        Wishes.cidrs("10.0.0.0/8"),
-                        Wishes.cidrs("192.168.0.0/16"),
+                        FabricFixture.cidrs("10.0.0.0/8"),
+                        FabricFixture.cidrs("192.168.0.0/16"),
                         new TreeMap<>(),
                         podPools),
                 uids,
-                dismissed,
+                removed,
                 new TreeSet<>(),
                 new TreeSet<>(),
                 Bytes.ofHex("5a".repeat(32)));

@@ -4,7 +4,7 @@ package io.selvedge.actors.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.Allocations;
+import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricState.Founded;
@@ -17,22 +17,22 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class NodeDirectoryProperties {
-    private static final Founded NOBODY =
+    private static final Founded EMPTY_FABRIC =
             new Founded(
                     "beijing",
-                    new Allocations(Cidr.parse("100.71.0.0/16")),
+                    new AllocationTable(Cidr.parse("100.71.0.0/16")),
                     PublicationState.EMPTY.inEpoch(1));
 
     @Property(tries = 200)
-    void pagesOfAnySizeMakeTheWhole(
+    void assemblesCompleteDirectoryFromPagesOfAnySize(
             @ForAll @IntRange(max = 40) int nodes,
             @ForAll @IntRange(max = 20) int services,
             @ForAll @IntRange(min = 1, max = 1_000) int size) {
         var state = state(nodes, services);
 
-        var read = NodeDirectory.Behind.NOBODY.of(state, size);
+        var read = NodeDirectory.PageQuery.FIRST.of(state, size);
         int pages = 1;
-        while (!read.isWhole()) {
+        while (!read.isComplete()) {
             read = read.with(read.next().of(state, size));
             assertThat(++pages).isLessThanOrEqualTo(nodes + services + 1);
         }
@@ -42,16 +42,17 @@ class NodeDirectoryProperties {
     }
 
     @Example
-    void aPageTellsWhetherAnythingChangedSince() {
-        var before = NodeDirectory.Behind.NOBODY.of(state(30, 0), 1_000);
+    void detectsChangesBetweenPages() {
+        var before = NodeDirectory.PageQuery.FIRST.of(state(30, 0), 1_000);
 
-        assertThat(before.agreesWith(NodeDirectory.Behind.NOBODY.of(state(30, 0), 100))).isTrue();
-        assertThat(before.agreesWith(NodeDirectory.Behind.NOBODY.of(state(31, 0), 1_000)))
+        assertThat(before.sameVersionAs(NodeDirectory.PageQuery.FIRST.of(state(30, 0), 100)))
+                .isTrue();
+        assertThat(before.sameVersionAs(NodeDirectory.PageQuery.FIRST.of(state(31, 0), 1_000)))
                 .isFalse();
     }
 
     private static Founded state(int nodes, int services) {
-        var state = NOBODY;
+        var state = EMPTY_FABRIC;
         for (int node = 0; node < nodes; node++) {
             state = state.with("node" + node, new Member("uid-" + node, node % 3 > 0, 1));
         }

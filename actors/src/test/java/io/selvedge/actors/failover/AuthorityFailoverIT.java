@@ -5,12 +5,12 @@ package io.selvedge.actors.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.actors.failover.CloudMain.Order;
+import io.selvedge.actors.failover.CloudMain.ControlCommand;
 import io.selvedge.actors.persistence.TestJournals;
-import io.selvedge.actors.sharding.Place;
+import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.pki.RecordKeys;
-import io.selvedge.postgres.Database;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
+import io.selvedge.postgres.TestDatabase;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -31,148 +31,153 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests authority failover with three cloud node processes and a shared PostgreSQL database, while clients on every node change the desired state. The nodes are killed, restarted, partitioned and frozen in turn, starting with the node that hosts the Fabric entity. With {@code -Dselvedge.failover.all=true}, every fault is injected into every node.
+ * Tests authority failover with three cloud node processes and a shared PostgreSQL database, while
+ * clients on every node change the desired state. The nodes are killed, restarted, partitioned and
+ * frozen in turn, starting with the node that hosts the Fabric entity. With {@code
+ * -Dselvedge.failover.all=true}, every fault is injected into every node.
  */
 @Tag("cluster")
 class AuthorityFailoverIT {
-    private static final int PROMISED_SECONDS = 25;
+    private static final int TARGET_SECONDS = 25;
 
     /**
-     * The longest accepted outage. It exceeds the failover target, which assumes one CPU core per cloud node, because here the nodes share the CPUs with other tests.
+     * The longest accepted outage. It exceeds the failover target, which assumes one CPU core per
+     * cloud node, because here the nodes share the CPUs with other tests.
      */
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration MAX_OUTAGE = Duration.ofSeconds(60);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    /**
-     * The longest expected interval between two replies to a client when there is no fault.
-     */
-    private static final Duration ORDINARY = Duration.ofSeconds(3);
+    /** The longest expected interval between two replies to a client when there is no fault. */
+    private static final Duration NORMAL_REPLY_GAP = Duration.ofSeconds(3);
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     private final FailoverLedger ledger = new FailoverLedger();
     private final List<CloudProcess> nodes = new ArrayList<>();
-    private final Map<Fault, List<Duration>> outages = new EnumMap<>(Fault.class);
-    @TempDir private Path folder;
+    private final Map<CloudNodeFault, List<Duration>> outages = new EnumMap<>(CloudNodeFault.class);
+    @TempDir private Path directory;
 
     @Test
-    void othersDecideWithoutLossOrContradiction() throws Exception {
+    void failsOverWithoutLostOrConflictingDecisions() throws Exception {
         var database = POSTGRES.newDatabase();
-        TestJournals.server(database, folder);
+        TestJournals.server(database, directory);
         try {
             start(database.url());
             if (Boolean.getBoolean("selvedge.failover.all")) {
-                for (var fault : Fault.values()) {
-                    sufferInTurn(Collections.nCopies(nodes.size(), fault));
+                for (var fault : CloudNodeFault.values()) {
+                    injectInTurn(Collections.nCopies(nodes.size(), fault));
                 }
             } else {
-                sufferInTurn(List.of(Fault.values()));
+                injectInTurn(List.of(CloudNodeFault.values()));
             }
             for (var node : nodes) {
-                node.order(Order.REST);
+                node.send(ControlCommand.STOP_LOAD);
             }
-            assertBooksAgree(database);
+            assertJournalIsConsistent(database);
         } finally {
             nodes.forEach(CloudProcess::close);
         }
-        outages.forEach((fault, silences) -> {
-            Collections.sort(silences);
+        outages.forEach((fault, gaps) -> {
+            Collections.sort(gaps);
             System.out.printf(
-                    "FIGURE %s: all entities reply after %s (median), at most %s" + " (target %d s)%n",
+                    "FIGURE %s: all entities reply after %s (median), at most %s"
+                            + " (target %d s)%n",
                     fault,
-                    seconds(silences.get(silences.size() / 2)),
-                    seconds(silences.getLast()),
-                    PROMISED_SECONDS);
-            assertThat(silences.getLast()).as("%s", fault).isLessThan(DEADLINE);
+                    seconds(gaps.get(gaps.size() / 2)),
+                    seconds(gaps.getLast()),
+                    TARGET_SECONDS);
+            assertThat(gaps.getLast()).as("%s", fault).isLessThan(MAX_OUTAGE);
         });
     }
 
     private void start(String journal) throws Exception {
         var key = RecordKeys.generate(new SecureRandom()).toPem();
-        for (var place : Place.onLoopback("127.0.78.", 3, folder)) {
-            Files.writeString(folder.resolve(place.address() + "/" + CloudMain.KEY), key);
-            nodes.add(new CloudProcess(place, journal, folder.resolve("password"), ledger));
+        for (var location : CloudNodeLocation.onLoopback("127.0.78.", 3, directory)) {
+            Files.writeString(
+                    directory.resolve(location.address() + "/" + CloudMain.KEY_FILE), key);
+            nodes.add(new CloudProcess(location, journal, directory.resolve("password"), ledger));
         }
         awaitAllUp();
         for (var node : nodes) {
-            node.order(Order.LOAD);
+            node.send(ControlCommand.START_LOAD);
         }
     }
 
-    private void sufferInTurn(List<Fault> faults) throws Exception {
-        var spared = new ArrayList<>(nodes);
+    private void injectInTurn(List<CloudNodeFault> faults) throws Exception {
+        var remaining = new ArrayList<>(nodes);
         for (var fault : faults) {
-            if (spared.isEmpty()) {
-                spared.addAll(nodes);
+            if (remaining.isEmpty()) {
+                remaining.addAll(nodes);
             }
-            awaitAnswers(nodes);
+            awaitReplies(nodes);
             var victim =
-                    spared.stream()
-                            .filter(CloudProcess::ownsTheCluster)
+                    remaining.stream()
+                            .filter(CloudProcess::hostsFabricEntity)
                             .findFirst()
-                            .orElse(spared.getFirst());
-            spared.remove(victim);
-            suffer(fault, victim);
+                            .orElse(remaining.getFirst());
+            remaining.remove(victim);
+            inject(fault, victim);
         }
     }
 
-    private void suffer(Fault fault, CloudProcess victim) throws Exception {
+    private void inject(CloudNodeFault fault, CloudProcess victim) throws Exception {
         var others = nodes.stream().filter(node -> !node.equals(victim)).toList();
-        boolean wasOwner = victim.ownsTheCluster();
+        boolean wasOwner = victim.hostsFabricEntity();
         long since = System.nanoTime();
-        fault.begin(victim);
-        if (fault != Fault.RESTARTED) {
+        fault.inject(victim);
+        if (fault != CloudNodeFault.RESTARTED) {
             await("the other nodes to remove the faulty node")
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(() -> others.stream().allMatch(node -> node.up().equals(names(others))));
-            awaitAnswers(others);
+            awaitReplies(others);
         }
-        int meanwhile = ledger.answers(victim.name(), since);
-        fault.end(victim);
+        int repliesDuringFault = ledger.replies(victim.name(), since);
+        fault.clear(victim);
         awaitAllUp();
-        awaitAnswers(nodes);
-        var silences = ledger.silences(names(others), since);
-        var longest = Collections.max(silences.values());
+        awaitReplies(nodes);
+        var gaps = ledger.longestGaps(names(others), since);
+        var longest = Collections.max(gaps.values());
         System.out.printf(
-                "failover: %s %s%s, which received %d replies during the fault; of" + " %d request streams on other nodes, %d stalled for over 3 s, the" + " longest for %s%n",
+                "failover: %s %s%s, which received %d replies during the fault; of"
+                        + " %d request streams on other nodes, %d stalled for over 3 s, the"
+                        + " longest for %s%n",
                 victim.name(),
                 fault,
                 wasOwner ? ", host of the Fabric entity" : "",
-                meanwhile,
-                silences.size(),
-                silences.values().stream().filter(it -> it.compareTo(ORDINARY) > 0).count(),
+                repliesDuringFault,
+                gaps.size(),
+                gaps.values().stream().filter(it -> it.compareTo(NORMAL_REPLY_GAP) > 0).count(),
                 seconds(longest));
         outages.computeIfAbsent(fault, _ -> new ArrayList<>()).add(longest);
     }
 
     private void awaitAllUp() {
         await("every node to see all nodes as Up")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() -> nodes.stream().allMatch(node -> node.up().equals(names(nodes))));
     }
 
-    /**
-     * Waits until every client on the given nodes has received a new reply.
-     */
-    private void awaitAnswers(List<CloudProcess> at) {
+    /** Waits until every client on the given nodes has received a new reply. */
+    private void awaitReplies(List<CloudProcess> at) {
         long from = System.nanoTime();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(ledger.unanswered(names(at), from)).isEmpty());
     }
 
     /**
-     * Asserts that the journal is consistent with the replies that the clients received and with the records that the nodes published.
+     * Asserts that the journal is consistent with the replies that the clients received and with
+     * the records that the nodes published.
      */
-    private void assertBooksAgree(Database database) throws Exception {
+    private void assertJournalIsConsistent(TestDatabase database) throws Exception {
         var decided = ledger.decided();
         var revisions = ledger.revisions();
         var published = ledger.published();
-        var books = Books.read(database);
+        var contents = JournalContents.read(database);
         assertThat(decided.values().stream().mapToInt(Integer::intValue).sum())
                 .as("events decided during the test")
                 .isGreaterThan(100);
-        books.numbers()
+        contents.sequenceNumbers()
                 .forEach((entity, numbers) ->
                         assertThat(numbers)
                                 .as(entity)
@@ -184,23 +189,25 @@ class AuthorityFailoverIT {
                 .allSatisfy((entity, known) ->
                         assertThat(known)
                                 .isLessThanOrEqualTo(
-                                        books.numbers().getOrDefault(entity, List.of()).size()));
-        assertThat(books.revisions().values())
+                                        contents.sequenceNumbers()
+                                                .getOrDefault(entity, List.of())
+                                                .size()));
+        assertThat(contents.revisions().values())
                 .allSatisfy(declared -> assertThat(declared).doesNotHaveDuplicates());
         assertThat(revisions)
                 .allSatisfy((community, known) ->
-                        assertThat(books.revisions().getOrDefault(community, List.of()))
+                        assertThat(contents.revisions().getOrDefault(community, List.of()))
                                 .containsAll(known));
-        assertThat(books.published())
+        assertThat(contents.published())
                 .extracting(record -> record.slot() + " " + record.version())
                 .doesNotHaveDuplicates();
-        assertThat(new HashSet<>(books.published())).containsAll(published);
-        assertThat(books.addresses()).isNotEmpty().doesNotHaveDuplicates();
+        assertThat(new HashSet<>(contents.published())).containsAll(published);
+        assertThat(contents.addresses()).isNotEmpty().doesNotHaveDuplicates();
         System.out.printf(
                 "failover: %d events of %d entities, %d records published%n",
-                books.numbers().values().stream().mapToInt(List::size).sum(),
-                books.numbers().size(),
-                books.published().size());
+                contents.sequenceNumbers().values().stream().mapToInt(List::size).sum(),
+                contents.sequenceNumbers().size(),
+                contents.published().size());
     }
 
     private static SortedSet<String> names(List<CloudProcess> nodes) {

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.failover;
 
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.sharding.CloudNode;
-import io.selvedge.actors.sharding.Place;
+import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.RecordKeys;
@@ -28,100 +28,107 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The main class of a cloud node process in the failover test, including its load clients. The process writes {@link Word} messages to standard output, reads {@link Order} lines from standard input, and exits when standard input is closed.
+ * The main class of a cloud node process in the failover test, including its load clients. The
+ * process writes {@link CloudProcessMessage} messages to standard output, reads {@link
+ * ControlCommand} lines from standard input, and exits when standard input is closed.
  */
 final class CloudMain {
-    /**
-     * A command that the test sends to the cloud node process.
-     */
-    enum Order {
-        LOAD,
-        REST,
-        CUT,
+    /** A command that the test sends to the cloud node process. */
+    enum ControlCommand {
+        START_LOAD,
+        STOP_LOAD,
+        PARTITION,
         HEAL
     }
 
     static final String FABRIC = "beijing";
 
     /**
-     * The name of the authority's key file, which is in the same directory as the node's TLS stores.
+     * The name of the authority's key file, which is in the same directory as the node's TLS
+     * stores.
      */
-    static final String KEY = "authority.key";
+    static final String KEY_FILE = "authority.key";
 
     /**
-     * The original standard output, which is reserved for messages to the test. All other output is redirected to standard error.
+     * The original standard output, which is reserved for messages to the test. All other output is
+     * redirected to standard error.
      */
-    private static final PrintStream WORDS = System.out;
+    private static final PrintStream TEST_OUTPUT = System.out;
 
-    private static final Duration BETWEEN_STATES = Duration.ofMillis(250);
+    private static final Duration STATE_INTERVAL = Duration.ofMillis(250);
 
     private CloudMain() {}
 
     /**
-     * Runs the cloud node. The arguments are the data directory, the node's address, the port, the journal URL and the password file, followed by the addresses of all cloud nodes.
+     * Runs the cloud node. The arguments are the data directory, the node's address, the port, the
+     * journal URL and the password file, followed by the addresses of all cloud nodes.
      */
     public static void main(String[] arguments) throws Exception {
         System.setOut(System.err);
-        var folder = Path.of(arguments[0]);
+        var directory = Path.of(arguments[0]);
         var all = Arrays.stream(arguments).skip(5).map(IpAddress::parse).toList();
-        var place =
-                new Place(
+        var location =
+                new CloudNodeLocation(
                         IpAddress.parse(arguments[1]),
                         all,
                         Integer.parseInt(arguments[2]),
-                        TlsStores.in(folder));
-        var journal = open(JournalSettings.parse(arguments[3], arguments[4], folder), place);
-        var keys = RecordKeys.fromPem(Files.readString(folder.resolve(KEY)));
+                        TlsStores.in(directory));
+        var journal = open(JournalSettings.parse(arguments[3], arguments[4], directory), location);
+        var keys = RecordKeys.fromPem(Files.readString(directory.resolve(KEY_FILE)));
         var entities =
                 new ShardedEntities(
                         journal,
-                        new EntityCores(
+                        new EntityFactory(
                                 FABRIC, new RecordSigner(keys.privateKey(), keys.recordKey())),
                         records ->
-                                records.stream().map(Word.Published::of).forEach(CloudMain::print));
-        var node = new CloudNode(place, journal, entities.sharding());
+                                records.stream()
+                                        .map(CloudProcessMessage.Published::of)
+                                        .forEach(CloudMain::print));
+        var node = new CloudNode(location, journal, entities.sharding());
         var _ =
                 Executors.newSingleThreadScheduledExecutor(
                                 Thread.ofPlatform().daemon().name("state").factory())
                         .scheduleWithFixedDelay(
-                                () -> print(new Word.State(node.up(), ownsTheCluster(node))),
+                                () ->
+                                        print(
+                                                new CloudProcessMessage.State(
+                                                        node.up(), hostsFabricEntity(node))),
                                 0,
-                                BETWEEN_STATES.toMillis(),
+                                STATE_INTERVAL.toMillis(),
                                 TimeUnit.MILLISECONDS);
-        obey(node, new Clients(entities, place.address().toString(), CloudMain::print));
+        processCommands(
+                node, new LoadClients(entities, location.address().toString(), CloudMain::print));
         Runtime.getRuntime().halt(0);
     }
 
-    /**
-     * Opens the journal, retrying until it succeeds, as a real cloud node does.
-     */
-    private static Journal open(JournalSettings settings, Place place) {
+    /** Opens the journal, retrying until it succeeds, as a real cloud node does. */
+    private static Journal open(JournalSettings settings, CloudNodeLocation location) {
         while (true) {
             try {
-                return Journal.open(settings, place.claim());
+                return Journal.open(settings, location.modeCheck());
             } catch (JournalException notYet) {
-                System.out.println(place.address() + ": " + notYet.getMessage());
+                System.out.println(location.address() + ": " + notYet.getMessage());
             }
         }
     }
 
-    private static void obey(CloudNode node, Clients clients) throws IOException {
-        var orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (var order = orders.readLine(); order != null; order = orders.readLine()) {
-            switch (Order.valueOf(order)) {
-                case LOAD -> clients.start();
-                case REST -> clients.rest();
-                case CUT -> node.cut();
+    private static void processCommands(CloudNode node, LoadClients clients) throws IOException {
+        var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (var command = commands.readLine(); command != null; command = commands.readLine()) {
+            switch (ControlCommand.valueOf(command)) {
+                case START_LOAD -> clients.start();
+                case STOP_LOAD -> clients.stop();
+                case PARTITION -> node.partition();
                 case HEAL -> node.heal();
             }
         }
     }
 
-    private static void print(Word word) {
-        WORDS.println(word.line());
+    private static void print(CloudProcessMessage message) {
+        TEST_OUTPUT.println(message.line());
     }
 
-    private static boolean ownsTheCluster(CloudNode node) {
+    private static boolean hostsFabricEntity(CloudNode node) {
         try {
             return node.system()
                     .actorSelection("/system/sharding/Cluster/*/" + FABRIC)
@@ -133,7 +140,7 @@ final class CloudMain {
                     .hasLocalScope();
         } catch (ExecutionException | TimeoutException | IllegalStateException elsewhere) {
             return false;
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.failover;
 
-import io.selvedge.actors.sharding.Place;
+import io.selvedge.actors.sharding.CloudNodeLocation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -13,27 +13,24 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * Controls a {@link CloudMain} child process, which the test can kill, freeze and restart.
- */
+/** Controls a {@link CloudMain} child process, which the test can kill, freeze and restart. */
 final class CloudProcess implements AutoCloseable {
-    private static final Word.State NOTHING_YET = new Word.State(new TreeSet<>(), false);
+    private static final CloudProcessMessage.State INITIAL_STATE =
+            new CloudProcessMessage.State(new TreeSet<>(), false);
 
-    /**
-     * The directory for the standard error output of the processes.
-     */
-    private static final Path LOGS = Path.of("target", "failover");
+    /** The directory for the standard error output of the processes. */
+    private static final Path LOG_DIRECTORY = Path.of("target", "failover");
 
-    private final Place place;
+    private final CloudNodeLocation location;
     private final String journal;
     private final Path password;
     private final FailoverLedger ledger;
     private Process process;
-    private volatile Word.State state = NOTHING_YET;
+    private volatile CloudProcessMessage.State state = INITIAL_STATE;
 
-    CloudProcess(Place place, String journal, Path password, FailoverLedger ledger)
+    CloudProcess(CloudNodeLocation location, String journal, Path password, FailoverLedger ledger)
             throws IOException {
-        this.place = place;
+        this.location = location;
         this.journal = journal;
         this.password = password;
         this.ledger = ledger;
@@ -41,34 +38,28 @@ final class CloudProcess implements AutoCloseable {
     }
 
     String name() {
-        return place.address().toString();
+        return location.address().toString();
     }
 
-    /**
-     * Returns the members that were Up and reachable in this node's latest state message.
-     */
+    /** Returns the members that were Up and reachable in this node's latest state message. */
     SortedSet<String> up() {
         return state.up();
     }
 
-    boolean ownsTheCluster() {
+    boolean hostsFabricEntity() {
         return state.owner();
     }
 
-    /**
-     * Kills the process and removes the reply times of its clients from the ledger.
-     */
+    /** Kills the process and removes the reply times of its clients from the ledger. */
     void kill() {
         process.destroyForcibly().onExit().join();
-        ledger.ended(name());
+        ledger.processExited(name());
     }
 
-    /**
-     * Starts the process again after a kill, and starts its load clients.
-     */
+    /** Starts the process again after a kill, and starts its load clients. */
     void restart() throws IOException {
         process = fork();
-        order(CloudMain.Order.LOAD);
+        send(CloudMain.ControlCommand.START_LOAD);
     }
 
     void freeze() throws IOException {
@@ -79,8 +70,8 @@ final class CloudProcess implements AutoCloseable {
         signal("CONT");
     }
 
-    void order(CloudMain.Order order) throws IOException {
-        var line = (order + "\n").getBytes(StandardCharsets.UTF_8);
+    void send(CloudMain.ControlCommand controlCommand) throws IOException {
+        var line = (controlCommand + "\n").getBytes(StandardCharsets.UTF_8);
         process.getOutputStream().write(line);
         process.getOutputStream().flush();
     }
@@ -91,8 +82,8 @@ final class CloudProcess implements AutoCloseable {
     }
 
     private Process fork() throws IOException {
-        state = NOTHING_YET;
-        var folder = password.resolveSibling(name());
+        state = INITIAL_STATE;
+        var directory = password.resolveSibling(name());
         var command =
                 new ArrayList<>(
                         List.of(
@@ -104,36 +95,36 @@ final class CloudProcess implements AutoCloseable {
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 CloudMain.class.getName(),
-                                folder.toString(),
+                                directory.toString(),
                                 name(),
-                                Integer.toString(place.port()),
+                                Integer.toString(location.port()),
                                 journal,
                                 password.toString()));
-        place.all().forEach(address -> command.add(address.toString()));
-        var log = Files.createDirectories(LOGS).resolve(name() + ".log");
+        location.all().forEach(address -> command.add(address.toString()));
+        var log = Files.createDirectories(LOG_DIRECTORY).resolve(name() + ".log");
         var started =
                 new ProcessBuilder(command)
                         .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                         .start();
-        Thread.ofVirtual().name("output of " + name()).start(() -> listen(started));
+        Thread.ofVirtual().name("output of " + name()).start(() -> readOutput(started));
         return started;
     }
 
-    private void listen(Process speaker) {
-        try (var words = speaker.inputReader(StandardCharsets.UTF_8)) {
-            for (var line = words.readLine(); line != null; line = words.readLine()) {
-                Word.parse(line).ifPresent(this::receive);
+    private void readOutput(Process child) {
+        try (var output = child.inputReader(StandardCharsets.UTF_8)) {
+            for (var line = output.readLine(); line != null; line = output.readLine()) {
+                CloudProcessMessage.parse(line).ifPresent(this::receive);
             }
         } catch (IOException killed) {
             // The output ends when the process is killed.
         }
     }
 
-    private void receive(Word word) {
-        if (word instanceof Word.State now) {
+    private void receive(CloudProcessMessage message) {
+        if (message instanceof CloudProcessMessage.State now) {
             state = now;
         } else {
-            ledger.enter(name(), word);
+            ledger.add(name(), message);
         }
     }
 
@@ -142,10 +133,11 @@ final class CloudProcess implements AutoCloseable {
         try {
             int status = new ProcessBuilder("kill", "-" + name, pid).inheritIO().start().waitFor();
             if (status != 0) {
-                throw new IOException("kill -" + name + " " + pid + " exited with status " + status);
+                throw new IOException(
+                        "kill -" + name + " " + pid + " exited with status " + status);
             }
-        } catch (InterruptedException ended) {
-            throw new UncheckedIOException(new IOException(ended));
+        } catch (InterruptedException interrupted) {
+            throw new UncheckedIOException(new IOException(interrupted));
         }
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.actors.failover;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.EntityNames;
+import io.selvedge.actors.persistence.PersistenceIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,108 +14,104 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Collects the replies and published records that the cloud node processes report, with the arrival time of each reply. Thread-safe.
+ * Collects the replies and published records that the cloud node processes report, with the arrival
+ * time of each reply. Thread-safe.
  */
 final class FailoverLedger {
-    private static final String CLUSTER = EntityNames.prefix(EntityKind.CLUSTER);
+    private static final String FABRIC_PREFIX = PersistenceIds.prefix(EntityKind.CLUSTER);
 
-    /**
-     * A continuous stream of requests from the clients on one node to one entity.
-     */
-    record Way(String node, String entity) {}
+    /** A continuous stream of requests from the clients on one node to one entity. */
+    record RequestStream(String node, String entity) {}
 
-    private final Map<Way, List<Long>> answers = new HashMap<>();
+    private final Map<RequestStream, List<Long>> replies = new HashMap<>();
     private final Map<String, Integer> decided = new TreeMap<>();
     private final Map<String, Set<Long>> revisions = new TreeMap<>();
-    private final Set<Word.Published> published = new HashSet<>();
+    private final Set<CloudProcessMessage.Published> published = new HashSet<>();
 
-    synchronized void enter(String node, Word word) {
-        switch (word) {
-            case Word.State _ -> {}
-            case Word.Told(var entity, int events, long revision) -> {
+    synchronized void add(String node, CloudProcessMessage message) {
+        switch (message) {
+            case CloudProcessMessage.State _ -> {}
+            case CloudProcessMessage.Reply(var entity, int events, long revision) -> {
                 decided.merge(entity, events, Integer::sum);
                 if (revision > 0) {
                     revisions.computeIfAbsent(entity, _ -> new HashSet<>()).add(revision);
                 }
-                if (revision > 0 || entity.startsWith(CLUSTER)) {
-                    answers.computeIfAbsent(new Way(node, entity), _ -> new ArrayList<>())
+                if (revision > 0 || entity.startsWith(FABRIC_PREFIX)) {
+                    replies.computeIfAbsent(new RequestStream(node, entity), _ -> new ArrayList<>())
                             .add(System.nanoTime());
                 }
             }
-            case Word.Published record -> published.add(record);
+            case CloudProcessMessage.Published record -> published.add(record);
         }
     }
 
-    /**
-     * Returns the number of events that were acknowledged to clients, by entity.
-     */
+    /** Returns the number of events that were acknowledged to clients, by entity. */
     synchronized Map<String, Integer> decided() {
         return new TreeMap<>(decided);
     }
 
-    /**
-     * Returns the declared revisions that were acknowledged to clients, by entity.
-     */
+    /** Returns the declared revisions that were acknowledged to clients, by entity. */
     synchronized Map<String, Set<Long>> revisions() {
         var copy = new TreeMap<String, Set<Long>>();
         revisions.forEach((entity, known) -> copy.put(entity, Set.copyOf(known)));
         return copy;
     }
 
-    synchronized Set<Word.Published> published() {
+    synchronized Set<CloudProcessMessage.Published> published() {
         return Set.copyOf(published);
     }
 
-    /**
-     * Removes the request streams of a node whose process has exited.
-     */
-    synchronized void ended(String node) {
-        answers.keySet().removeIf(way -> way.node().equals(node));
+    /** Removes the request streams of a node whose process has exited. */
+    synchronized void processExited(String node) {
+        replies.keySet().removeIf(stream -> stream.node().equals(node));
     }
 
     /**
-     * Returns the number of replies that the clients on a node received after {@code since}, a {@link System#nanoTime} value.
+     * Returns the number of replies that the clients on a node received after {@code since}, a
+     * {@link System#nanoTime} value.
      */
-    synchronized int answers(String node, long since) {
+    synchronized int replies(String node, long since) {
         return (int)
-                answers.entrySet().stream()
-                        .filter(way -> way.getKey().node().equals(node))
-                        .flatMap(way -> way.getValue().stream())
+                replies.entrySet().stream()
+                        .filter(stream -> stream.getKey().node().equals(node))
+                        .flatMap(stream -> stream.getValue().stream())
                         .filter(time -> time > since)
                         .count();
     }
 
     /**
-     * Returns the request streams of the given nodes that have had no reply after {@code since}. A node that has no stream yet is represented by a placeholder.
+     * Returns the request streams of the given nodes that have had no reply after {@code since}. A
+     * node that has no stream yet is represented by a placeholder.
      */
-    synchronized Set<Way> unanswered(Set<String> nodes, long since) {
-        var open = new HashSet<Way>();
+    synchronized Set<RequestStream> unanswered(Set<String> nodes, long since) {
+        var pending = new HashSet<RequestStream>();
         for (var node : nodes) {
-            open.add(new Way(node, "all"));
+            pending.add(new RequestStream(node, "all"));
         }
-        answers.forEach((way, times) -> {
-            open.remove(new Way(way.node(), "all"));
-            if (nodes.contains(way.node()) && times.getLast() <= since) {
-                open.add(way);
+        replies.forEach((stream, times) -> {
+            pending.remove(new RequestStream(stream.node(), "all"));
+            if (nodes.contains(stream.node()) && times.getLast() <= since) {
+                pending.add(stream);
             }
         });
-        return open;
+        return pending;
     }
 
     /**
-     * Returns the longest interval without a reply for each request stream of the given nodes, from {@code from} until now.
+     * Returns the longest interval without a reply for each request stream of the given nodes, from
+     * {@code from} until now.
      */
-    synchronized Map<Way, Duration> silences(Set<String> nodes, long from) {
-        var silences = new HashMap<Way, Duration>();
-        answers.forEach((way, times) -> {
-            if (nodes.contains(way.node())) {
-                silences.put(way, longestSilence(times, from, System.nanoTime()));
+    synchronized Map<RequestStream, Duration> longestGaps(Set<String> nodes, long from) {
+        var longestGaps = new HashMap<RequestStream, Duration>();
+        replies.forEach((stream, times) -> {
+            if (nodes.contains(stream.node())) {
+                longestGaps.put(stream, longestGap(times, from, System.nanoTime()));
             }
         });
-        return silences;
+        return longestGaps;
     }
 
-    private static Duration longestSilence(List<Long> times, long from, long to) {
+    private static Duration longestGap(List<Long> times, long from, long to) {
         long longest = 0;
         long last = from;
         for (long time : times) {

@@ -4,9 +4,9 @@ package io.selvedge.actors.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.Allocation;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.IntentVersion;
@@ -27,16 +27,17 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that a node's grant includes its proof of possession only if the proof was made for this authority.
+ * Checks that a node's grant includes its proof of possession only if the proof was made for this
+ * authority.
  */
 class GrantedPossessionTest {
     private static final Subject NODE = new Subject("beijing", "uid-1");
 
-    private final RecordSigner authority = Wishes.signer();
+    private final RecordSigner authority = FabricFixture.signer();
     private final List<String> problems = new ArrayList<>();
 
     @Test
-    void aGrantCarriesTheProof() {
+    void includesProofOfPossessionInGrant() {
         var keys = keys(authority.key());
 
         assertThat(granted(keys).possession()).isEqualTo(keys.possession());
@@ -44,8 +45,8 @@ class GrantedPossessionTest {
     }
 
     @Test
-    void aProofForAnotherAuthorityIsLeftOutAndSaid() {
-        var grant = granted(keys(Wishes.signer().key()));
+    void omitsAndReportsProofForAnotherAuthority() {
+        var grant = granted(keys(FabricFixture.signer().key()));
 
         assertThat(grant.possession()).isEqualTo(Bytes.EMPTY);
         assertThat(problems)
@@ -54,34 +55,36 @@ class GrantedPossessionTest {
                                 + " granted without; register it again");
     }
 
-    private static NodeKeys keys(RecordKey provenTo) {
+    private static NodeKeys keys(RecordKey authorityKey) {
         var ike = IkeKeys.generate(new SecureRandom());
-        var node = Wishes.signer();
-        var proof = ProofOfPossession.prove(node, ike.ikeKey(), ike.privateKey(), provenTo);
+        var node = FabricFixture.signer();
+        var proof = ProofOfPossession.prove(node, ike.ikeKey(), ike.privateKey(), authorityKey);
         return new NodeKeys(node.key(), ike.ikeKey(), proof);
     }
 
     private NodeGrant granted(NodeKeys keys) {
         var entity = new NodeEntity(NODE, authority);
-        var intent = Objects.requireNonNull(Wishes.of(0, 1).wish().intent().nodes().get("node1"));
+        var intent =
+                Objects.requireNonNull(
+                        FabricFixture.of(0, 1).desiredState().intent().nodes().get("node1"));
         var spec = new NodeSpec(intent, 1, keys, new TreeSet<>(), new TreeSet<>());
         var state =
-                take(
+                handle(
                         entity,
                         entity.empty(),
                         new NodeCommand.Declare(new IntentVersion(1, 1), spec));
         var claim = Objects.requireNonNull(NodeClaims.claim(state));
-        var given = new Allocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
-        state = take(entity, state, new NodeCommand.Grant(claim, given));
-        return entity.standing(state).stream()
-                .map(record -> record.statement().map(DecodedRecord::payload).orElseThrow())
+        var allocation = new NodeAllocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
+        state = handle(entity, state, new NodeCommand.Grant(claim, allocation));
+        return entity.currentRecords(state).stream()
+                .map(record -> record.decode().map(DecodedRecord::payload).orElseThrow())
                 .filter(NodeGrant.class::isInstance)
                 .map(NodeGrant.class::cast)
                 .findFirst()
                 .orElseThrow();
     }
 
-    private NodeState take(NodeEntity entity, NodeState state, NodeCommand command) {
+    private NodeState handle(NodeEntity entity, NodeState state, NodeCommand command) {
         var decision = entity.decide(state, command);
         problems.addAll(decision.problems());
         var next = state;

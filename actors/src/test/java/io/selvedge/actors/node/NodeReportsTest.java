@@ -5,11 +5,11 @@ package io.selvedge.actors.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.CheapSigner;
-import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Decision;
+import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Missed;
@@ -34,18 +34,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a Node entity journals the reports of its node and forwards them to the Tunnel entities.
+ * Tests how a Node entity journals the reports of its node and forwards them to the Tunnel
+ * entities.
  */
 class NodeReportsTest {
     private static final Subject NODE = Subject.parse("beijing/uid-1");
     private static final Subject PEER = Subject.parse("beijing/uid-2");
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30Z");
     private static final Instant RECEIVED = AT.plusSeconds(1);
-    private static final Report NOBODY = new Report.Inventory(null, new TreeSet<>(), true);
-    private static final Report DECISION = new Report.Started(Cause.of("a rule"));
+    private static final Report EMPTY_INVENTORY = new Report.Inventory(null, new TreeSet<>(), true);
+    private static final Report STARTED = new Report.Started(Cause.of("a rule"));
 
     private final NodeEntity entity =
-            new NodeEntity(NODE, new CheapSigner(Wishes.keys(99, 0).recordKey()));
+            new NodeEntity(NODE, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
     private NodeState state = entity.empty();
 
     @BeforeEach
@@ -54,19 +55,19 @@ class NodeReportsTest {
     }
 
     @Test
-    void anEpochIsOpenedOnceForEachAsking() {
+    void opensOneEpochPerHello() {
         var hello = new NodeCommand.Open(new Hello(7, 0), RECEIVED);
         assertThat(decide(hello).events()).isEmpty();
         assertThat(entity.receipt(state, hello)).isEqualTo(new Receipt.Opened(1, 0, true));
-        take(1, 1, DECISION);
+        submit(1, 1, STARTED);
         var next = new NodeCommand.Open(new Hello(8, 1), RECEIVED);
         assertThat(decide(next).events()).containsExactly(new EpochOpened(2, 8, RECEIVED));
         assertThat(entity.receipt(state, next)).isEqualTo(new Receipt.Opened(2, 1, false));
     }
 
     @Test
-    void whatComesAgainDecidesNothingAndIsAnsweredAlike() {
-        var batch = batch(1, 1, DECISION, tunnel(PEER));
+    void ignoresDuplicateBatchAndReturnsSameReceipt() {
+        var batch = batch(1, 1, STARTED, tunnel(PEER));
         var command = new NodeCommand.Take(batch, RECEIVED);
         assertThat(decide(command).events()).hasSize(2);
         var receipt = entity.receipt(state, command);
@@ -77,134 +78,135 @@ class NodeReportsTest {
     }
 
     @Test
-    void whatTheNodeNoLongerHasAndNobodyTookIsAnEvent() {
-        assertThat(take(5, 5, DECISION))
+    void journalsMissedEventForLostReports() {
+        assertThat(submit(5, 5, STARTED))
                 .containsExactly(
                         new Missed(new ReportId(1, 1), 4, AT, new Hlc(5, 0), RECEIVED),
-                        new Reported(new ReportId(1, 5), reported(5, DECISION), RECEIVED));
+                        new Reported(new ReportId(1, 5), reported(5, STARTED), RECEIVED));
     }
 
     @Test
-    void aGapTakesItsNumbers() {
-        take(1, 1, new Gap(Gap.Why.NO_ROOM, 3, Hlc.ZERO));
-        assertThat(take(1, 4, DECISION)).hasSize(1);
-        assertThat(entity.receipt(state, new NodeCommand.Take(batch(1, 4, DECISION), RECEIVED)))
+    void advancesReportNumberPastGap() {
+        submit(1, 1, new Gap(Gap.Why.NO_ROOM, 3, Hlc.ZERO));
+        assertThat(submit(1, 4, STARTED)).hasSize(1);
+        assertThat(entity.receipt(state, new NodeCommand.Take(batch(1, 4, STARTED), RECEIVED)))
                 .isEqualTo(new Receipt.Journaled(1, 4));
     }
 
     /**
-     * The node sends 10,000 reports at once while the Tunnel entity does not reply. The reports that are not accepted stay in the node's outbox on disk.
+     * The node sends 10,000 reports at once while the Tunnel entity does not reply. The reports
+     * that are not accepted stay in the node's outbox on disk.
      */
     @Test
-    void takesNoMoreThanItCanHoldUntilTunnelsHaveHeard() {
+    void limitsReportsUnacknowledgedByTunnels() {
         var many = Collections.nCopies(10_000, tunnel(PEER)).toArray(Report[]::new);
-        assertThat(take(1, 1, many)).hasSize(NodeReports.UNTOLD_MAX);
-        assertThat(take(1, 1, many)).isEmpty();
+        assertThat(submit(1, 1, many)).hasSize(NodeReports.MAX_UNACKED);
+        assertThat(submit(1, 1, many)).isEmpty();
         assertThat(entity.outstanding(state))
                 .singleElement()
                 .satisfies(envelope -> {
                     assertThat(envelope.to().id()).isEqualTo("beijing/uid-1|beijing/uid-2");
                     assertThat(((TunnelCommand.Hear) envelope.command()).said())
-                            .hasSize(NodeReports.UNTOLD_MAX);
+                            .hasSize(NodeReports.MAX_UNACKED);
                 });
         decide(new NodeCommand.Told(PEER, new ReportId(1, 100)));
         assertThat(entity.outstanding(state))
                 .singleElement()
                 .satisfies(envelope ->
                         assertThat(((TunnelCommand.Hear) envelope.command()).said())
-                                .hasSize(NodeReports.UNTOLD_MAX - 100));
-        assertThat(take(1, 1, many)).hasSize(100);
+                                .hasSize(NodeReports.MAX_UNACKED - 100));
+        assertThat(submit(1, 1, many)).hasSize(100);
     }
 
     @Test
-    void whatATunnelSaysAgainIsNoNews() {
-        take(1, 1, tunnel(PEER));
-        var told = new NodeCommand.Told(PEER, new ReportId(1, 1));
-        assertThat(decide(told).events()).hasSize(1);
-        assertThat(decide(told).events()).isEmpty();
+    void ignoresDuplicateAcknowledgement() {
+        submit(1, 1, tunnel(PEER));
+        var sent = new NodeCommand.Told(PEER, new ReportId(1, 1));
+        assertThat(decide(sent).events()).hasSize(1);
+        assertThat(decide(sent).events()).isEmpty();
         assertThat(entity.outstanding(state)).isEmpty();
     }
 
-    /**
-     * A report with an invalid peer is journaled, but must not affect any other entity.
-     */
+    /** A report with an invalid peer is journaled, but must not affect any other entity. */
     @Test
-    void aTunnelThatCannotBeIsNotTold() {
+    void doesNotForwardReportWithInvalidPeer() {
         var impossible =
                 List.of(
                         NODE,
                         new Subject("beijing", "a|b"),
                         new Subject("beijing", "a\u0000"),
                         new Subject("beijing", "x".repeat(300)));
-        take(1, 1, impossible.stream().map(NodeReportsTest::tunnel).toArray(Report[]::new));
+        submit(1, 1, impossible.stream().map(NodeReportsTest::tunnel).toArray(Report[]::new));
         assertThat(state.past().untold()).isEmpty();
-        assertThat(state.past().inbox().takenOf(1)).isEqualTo(impossible.size());
+        assertThat(state.past().inbox().lastAccepted(1)).isEqualTo(impossible.size());
     }
 
     @Test
-    void whatAnInventoryLacksEndsBetweenWhatCameBeforeAndAfter() {
-        take(
+    void removesTunnelMissingFromInventoryInReportOrder() {
+        submit(
                 1,
                 1,
                 tunnel(PEER),
                 new Report.Inventory(PEER, new TreeSet<>(), true),
-                NOBODY,
-                NOBODY,
+                EMPTY_INVENTORY,
+                EMPTY_INVENTORY,
                 tunnel(PEER));
 
         assertThat(((TunnelCommand.Hear) entity.outstanding(state).getFirst().command()).said())
-                .extracting(said -> said.stage() + " " + said.account().report())
+                .extracting(report -> report.stage() + " " + report.account().report())
                 .containsExactly("REKEYED 1.1", "REMOVED 1.3", "REKEYED 1.5");
     }
 
     @Test
-    void allThatAnInventoryLacksHearOfItSomeAtATime() {
-        take(
+    void removesTunnelsMissingFromInventoryInBatches() {
+        submit(
                 1,
                 1,
                 IntStream.range(0, 100)
                         .mapToObj(peer -> tunnel(new Subject("beijing", "peer-" + peer)))
                         .toArray(Report[]::new));
-        assertThat(answer(entity.outstanding(state))).isEqualTo(100);
+        assertThat(acknowledgeAll(entity.outstanding(state))).isEqualTo(100);
 
-        var first = decide(new NodeCommand.Take(batch(1, 101, NOBODY), RECEIVED)).outgoing();
+        var first =
+                decide(new NodeCommand.Take(batch(1, 101, EMPTY_INVENTORY), RECEIVED)).outgoing();
 
-        assertThat(first).hasSize(NodeReports.GONE_AT_ONCE);
-        assertThat(answer(first)).isEqualTo(100);
+        assertThat(first).hasSize(NodeReports.MAX_CONCURRENT_REMOVALS);
+        assertThat(acknowledgeAll(first)).isEqualTo(100);
         assertThat(state.past().peers()).isEqualTo(ReportedPeers.NONE);
     }
 
     @Test
-    void theFormerReleaseCanReadTheJournal() {
-        var event = (Reported) take(1, 1, NOBODY).getFirst();
+    void journalsInventoryInFormatOfPreviousRelease() {
+        var event = (Reported) submit(1, 1, EMPTY_INVENTORY).getFirst();
 
         assertThat(event.what().report()).isInstanceOf(Report.Unknown.class);
-        assertThat(event.understood()).isEqualTo(NOBODY);
+        assertThat(event.decodedReport()).isEqualTo(EMPTY_INVENTORY);
     }
 
     /**
-     * Acknowledges the commands as Tunnel entities would, including the commands that the acknowledgements trigger. Returns the total number of commands.
+     * Acknowledges the commands as Tunnel entities would, including the commands that the
+     * acknowledgements trigger. Returns the total number of commands.
      */
-    private int answer(List<CommandEnvelope> told) {
-        int heard = told.size();
-        for (var envelope : told) {
-            var hear = (TunnelCommand.Hear) envelope.command();
-            heard +=
-                    answer(
+    private int acknowledgeAll(List<CommandEnvelope> sent) {
+        int count = sent.size();
+        for (var envelope : sent) {
+            var command = (TunnelCommand.Hear) envelope.command();
+            count +=
+                    acknowledgeAll(
                             decide(
                                             new NodeCommand.Told(
-                                                    hear.peer(),
-                                                    hear.said().getLast().account().report()))
+                                                    command.peer(),
+                                                    command.said().getLast().account().report()))
                                     .outgoing());
         }
-        return heard;
+        return count;
     }
 
-    private List<NodeEvent> take(long base, long first, Report... reports) {
+    private List<NodeEvent> submit(long base, long first, Report... reports) {
         return decide(new NodeCommand.Take(batch(base, first, reports), RECEIVED)).events();
     }
 
-    private Decision<NodeEvent> decide(NodeCommand command) {
+    private EntityDecision<NodeEvent> decide(NodeCommand command) {
         var decision = entity.decide(state, command);
         decision.events().forEach(event -> state = entity.evolve(state, event));
         return decision;

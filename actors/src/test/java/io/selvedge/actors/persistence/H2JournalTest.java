@@ -17,15 +17,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 class H2JournalTest extends JournalContract {
     @Override
-    JournalSettings settings(Path folder) {
-        return TestJournals.file(folder);
+    JournalSettings settings(Path directory) {
+        return TestJournals.file(directory);
     }
 
     @Test
-    void whatWasCommittedOutlivesAProcessThatIsKilledAtOnce(@TempDir Path folder) throws Exception {
-        var holder = Holder.fork(folder.resolve("journal"));
+    void keepsCommittedDataWhenProcessIsKilled(@TempDir Path directory) throws Exception {
+        var holder = JournalLockingProcess.fork(directory.resolve("journal"));
         holder.destroyForcibly().waitFor();
-        try (var journal = open(folder);
+        try (var journal = open(directory);
                 var connection = journal.reads().getConnection();
                 var statement = connection.createStatement();
                 var rows =
@@ -37,29 +37,27 @@ class H2JournalTest extends JournalContract {
         }
     }
 
-    /**
-     * H2 closes its file in this way after a write fails because the disk is full.
-     */
+    /** H2 closes its file in this way after a write fails because the disk is full. */
     @Test
-    void aFileThatH2HasClosedIsTold(@TempDir Path folder) throws Exception {
-        var journal = open(folder);
+    void reportsFileThatH2ClosedUnexpectedly(@TempDir Path directory) throws Exception {
+        var journal = open(directory);
         try (journal;
-                var connection = JournalDataSource.of(settings(folder)).connect()) {
+                var connection = JournalDataSource.of(settings(directory)).connect()) {
             assertThat(journal.closedFile()).isNull();
             connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
-            assertThat(journal.closedFile()).startsWith(folder);
+            assertThat(journal.closedFile()).startsWith(directory);
         }
         assertThat(journal.closedFile()).as("after the journal was closed normally").isNull();
     }
 
     @Test
-    void whatWasUnderWayWhenAPoolClosedLocksNothing(@TempDir Path folder) throws Exception {
+    void releasesLocksOfOpenTransactionWhenPoolCloses(@TempDir Path directory) throws Exception {
         var insert = "INSERT INTO written VALUES ('it')";
-        try (var journal = open(folder);
+        try (var journal = open(directory);
                 var connection = journal.reads().getConnection();
                 var statement = connection.createStatement()) {
             statement.execute("CREATE TABLE written (what VARCHAR(10) PRIMARY KEY)");
-            try (var other = open(folder)) {
+            try (var other = open(directory)) {
                 var borrowed = other.reads().getConnection();
                 borrowed.setAutoCommit(false);
                 borrowed.createStatement().execute(insert);
@@ -70,11 +68,12 @@ class H2JournalTest extends JournalContract {
     }
 
     /**
-     * The threads of a connection pool are interrupted in this way when an actor system terminates during a write.
+     * The threads of a connection pool are interrupted in this way when an actor system terminates
+     * during a write.
      */
     @Test
-    void anInterruptedWriterLeavesTheDatabaseToOthers(@TempDir Path folder) throws Exception {
-        try (var journal = open(folder);
+    void staysUsableAfterWriterIsInterrupted(@TempDir Path directory) throws Exception {
+        try (var journal = open(directory);
                 var other = journal.reads().getConnection();
                 var reader = other.createStatement()) {
             reader.execute("CREATE TABLE written (what VARCHAR(10))");
@@ -90,11 +89,12 @@ class H2JournalTest extends JournalContract {
     }
 
     /**
-     * Without a range condition on the tag table, an authority with 10,000 services spends half a CPU core on empty polls.
+     * Without a range condition on the tag table, an authority with 10,000 services spends half a
+     * CPU core on empty polls.
      */
     @Test
-    void aPollForNewEventsReadsNoOldTags(@TempDir Path folder) throws Exception {
-        try (var journal = open(folder);
+    void pollsForNewEventsWithoutScanningOldTags(@TempDir Path directory) throws Exception {
+        try (var journal = open(directory);
                 var connection = journal.reads().getConnection();
                 var statement = connection.createStatement()) {
             statement.execute("SET QUERY_STATISTICS TRUE");
@@ -124,8 +124,8 @@ class H2JournalTest extends JournalContract {
         }
     }
 
-    private static Journal open(Path folder) throws JournalException {
-        return Journal.open(TestJournals.file(folder), TestJournals.alone("c1"));
+    private static Journal open(Path directory) throws JournalException {
+        return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
     }
 
     private static void writeInterrupted(DataSource database) {

@@ -5,7 +5,7 @@ package io.selvedge.actors.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,28 +15,28 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
 class H2ToPostgresBackupTest extends BackupContract {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Override
-    JournalSettings from(Path folder) {
-        return TestJournals.file(folder);
+    JournalSettings from(Path directory) {
+        return TestJournals.file(directory);
     }
 
     @Override
-    JournalSettings to(Path folder) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(folder));
+    JournalSettings to(Path directory) throws IOException {
+        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
     }
 
     @Test
-    void anImportWaitsForTheAuthorityToEnd() throws Exception {
-        var to = to(folder.resolve("to"));
-        try (var _ = Journal.open(to, TestJournals.alone("c1"))) {
-            assertThatThrownBy(() -> fill(to, lived()))
+    void rejectsImportWhileAuthorityIsRunning() throws Exception {
+        var to = to(directory.resolve("to"));
+        try (var _ = Journal.open(to, TestJournals.singleNode("c1"))) {
+            assertThatThrownBy(() -> fill(to, sampleHistory()))
                     .isInstanceOfSatisfying(
                             JournalException.class,
-                            refused -> assertThat(refused.isInUse()).isTrue());
+                            rejected -> assertThat(rejected.isInUse()).isTrue());
         }
-        fill(to, lived());
-        assertThat(rows(export(to))).hasSize(lived().size());
+        fill(to, sampleHistory());
+        assertThat(rows(export(to))).hasSize(sampleHistory().size());
     }
 }

@@ -43,22 +43,20 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The journal behaviour that entities and projections rely on, with both H2 and PostgreSQL.
- */
+/** The journal behaviour that entities and projections rely on, with both H2 and PostgreSQL. */
 abstract class JournalContract {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int EVENTS = 12;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private Journal journal;
     private ActorTestKit kit;
 
-    abstract JournalSettings settings(Path folder) throws IOException;
+    abstract JournalSettings settings(Path directory) throws IOException;
 
     @BeforeEach
     void open() throws Exception {
-        open(settings(folder));
+        open(settings(directory));
     }
 
     @AfterEach
@@ -68,26 +66,26 @@ abstract class JournalContract {
     }
 
     @Test
-    void anEntityRecoversFromSnapshotAndEventsAfterARestart() throws Exception {
+    void recoversEntityFromSnapshotAndEventsAfterRestart() throws Exception {
         var counter = kit.spawn(Counter.create("a"), "first");
         for (int i = 1; i <= EVENTS; i++) {
             assertThat(count(counter, "cause " + i).count()).isEqualTo(i);
         }
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(numbers("SELECT sequence_number FROM snapshot"))
+                        assertThat(queryLongs("SELECT sequence_number FROM snapshot"))
                                 .contains(10L)
                                 .hasSizeLessThan(3));
         // Corrupt the events that the snapshot covers, to show that recovery does not read them.
         execute("UPDATE event_journal SET event_ser_id = -1 WHERE sequence_number <= 10");
         close();
-        open(settings(folder));
+        open(settings(directory));
         var again = kit.spawn(Counter.create("a"), "first");
         assertThat(ask(again, Get::new)).isEqualTo(new State(EVENTS, "cause 12"));
     }
 
     @Test
-    void eventsAreReadableByPeople() throws Exception {
+    void storesEventsAsReadableJson() throws Exception {
         count(kit.spawn(Counter.create("a")), "the cable was cut");
         try (var connection = journal.reads().getConnection();
                 var statement = connection.createStatement();
@@ -100,13 +98,13 @@ abstract class JournalContract {
     }
 
     @Test
-    void theSlicesOfAKindHoldEachEventOnceAndInOrder() {
-        countInFive();
+    void slicesContainEachEventOnceAndInOrder() {
+        persistEventsOfFiveCounters();
         var read =
                 PersistenceQuery.get(kit.system())
                         .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
         var seen = new ArrayList<EventEnvelope>();
-        for (var slice : Slice.all()) {
+        for (var slice : ProjectionSlice.all()) {
             var events = read.currentEventsByTag(slice.tag("Counter"), new Sequence(0));
             seen.addAll(events.runWith(Sink.seq(), kit.system()).toCompletableFuture().join());
         }
@@ -122,36 +120,38 @@ abstract class JournalContract {
     }
 
     @Test
-    void aProjectionThatFailsHalfwaySeesEachEventOnce() throws Exception {
+    void projectsEachEventOnceDespiteHandlerFailure() throws Exception {
         execute("CREATE TABLE seen (entity VARCHAR(255), number BIGINT)");
-        countInFive();
+        persistEventsOfFiveCounters();
         var fails = new AtomicBoolean(true);
-        Slice.all().forEach(slice -> kit.spawn(projection(slice, fails)));
-        await().atMost(PATIENCE)
+        ProjectionSlice.all().forEach(slice -> kit.spawn(projection(slice, fails)));
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(numbers("SELECT count(*) FROM seen"))
+                        assertThat(queryLongs("SELECT count(*) FROM seen"))
                                 .containsExactly(5L * EVENTS));
         assertThat(fails).isFalse();
-        assertThat(numbers("SELECT count(*) FROM (SELECT DISTINCT entity, number FROM seen) x"))
+        assertThat(queryLongs("SELECT count(*) FROM (SELECT DISTINCT entity, number FROM seen) x"))
                 .containsExactly(5L * EVENTS);
     }
 
     @Test
-    void ofTwoOwnersOneDecidesAndTheOtherEnds() throws Exception {
+    void stopsStaleOwnerOnConflictingWrite() throws Exception {
         var owner = kit.spawn(Counter.create("a"), "owner");
         var stale = kit.spawn(Counter.create("a"), "stale");
         assertThat(count(owner, "1").count()).isEqualTo(1);
-        assertThat(ask(stale, Get::new).count()).as("the stale owner may have missed the first event").isBetween(0L, 1L);
+        assertThat(ask(stale, Get::new).count())
+                .as("the stale owner may have missed the first event")
+                .isBetween(0L, 1L);
         assertThat(count(owner, "2").count()).isEqualTo(2);
         stale.tell(new Count("not twice", kit.system().ignoreRef()));
-        kit.createTestProbe().expectTerminated(stale, PATIENCE);
+        kit.createTestProbe().expectTerminated(stale, TIMEOUT);
         assertThat(count(owner, "3")).isEqualTo(new State(3, "3"));
-        assertThat(numbers("SELECT sequence_number FROM event_journal ORDER BY sequence_number"))
+        assertThat(queryLongs("SELECT sequence_number FROM event_journal ORDER BY sequence_number"))
                 .containsExactly(1L, 2L, 3L);
     }
 
     @Test
-    void durableStateHasItsTable() {
+    void supportsDurableState() {
         var registry = DurableStateStoreRegistry.get(kit.system().classicSystem());
         @SuppressWarnings("unchecked") // a class literal has no type argument
         var store =
@@ -165,7 +165,7 @@ abstract class JournalContract {
     }
 
     private void open(JournalSettings settings) throws JournalException {
-        journal = Journal.open(settings, TestJournals.alone("c1"));
+        journal = Journal.open(settings, TestJournals.singleNode("c1"));
         kit =
                 ActorTestKit.create(
                         journal.settings()
@@ -175,7 +175,8 @@ abstract class JournalContract {
                                 .withFallback(ConfigFactory.load()));
     }
 
-    private Behavior<ProjectionBehavior.Command> projection(Slice slice, AtomicBoolean fails) {
+    private Behavior<ProjectionBehavior.Command> projection(
+            ProjectionSlice slice, AtomicBoolean fails) {
         var source =
                 EventSourcedProvider.<Counted>eventsByTag(
                         kit.system(), JdbcReadJournal.Identifier(), slice.tag("Counter"));
@@ -184,21 +185,19 @@ abstract class JournalContract {
                                 ProjectionId.of("seen", slice.tag("Counter")),
                                 source,
                                 journal::session,
-                                () -> new Seen(fails),
+                                () -> new FailOnceHandler(fails),
                                 kit.system())
                         .withRestartBackoff(Duration.ofMillis(50), Duration.ofMillis(200), 0.1);
         return ProjectionBehavior.create(projection);
     }
 
-    /**
-     * A projection handler that inserts a row for each event, and fails once after an insert.
-     */
-    private static final class Seen
+    /** A projection handler that inserts a row for each event, and fails once after an insert. */
+    private static final class FailOnceHandler
             extends JdbcHandler<
                     akka.projection.eventsourced.EventEnvelope<Counted>, JournalSession> {
         private final AtomicBoolean fails;
 
-        Seen(AtomicBoolean fails) {
+        FailOnceHandler(AtomicBoolean fails) {
             this.fails = fails;
         }
 
@@ -219,7 +218,7 @@ abstract class JournalContract {
         }
     }
 
-    private void countInFive() {
+    private void persistEventsOfFiveCounters() {
         for (int id = 0; id < 5; id++) {
             var counter = kit.spawn(Counter.create(Integer.toString(id)));
             for (int i = 0; i < EVENTS; i++) {
@@ -238,16 +237,16 @@ abstract class JournalContract {
                 .join();
     }
 
-    private List<Long> numbers(String sql) throws SQLException {
-        var numbers = new ArrayList<Long>();
+    private List<Long> queryLongs(String sql) throws SQLException {
+        var queryLongs = new ArrayList<Long>();
         try (var connection = journal.reads().getConnection();
                 var statement = connection.createStatement();
                 var rows = statement.executeQuery(sql)) {
             while (rows.next()) {
-                numbers.add(rows.getLong(1));
+                queryLongs.add(rows.getLong(1));
             }
         }
-        return numbers;
+        return queryLongs;
     }
 
     private void execute(String sql) throws SQLException {

@@ -22,12 +22,12 @@ class JournalSettingsTest {
         "h2:, /var/lib/selvedge/journal",
         "h2:/srv/j, /srv/j"
     })
-    void aFileLiesInTheDataFolderOrWhereTheSettingSays(String journal, Path folder) {
-        assertThat(parse(journal, "")).isEqualTo(new H2(folder));
+    void usesDataDirectoryOrConfiguredPathForH2(String journal, Path directory) {
+        assertThat(parse(journal, "")).isEqualTo(new H2(directory));
     }
 
     @Test
-    void aServerIsReadInFull() {
+    void parsesAllPartsOfPostgresUrl() {
         var settings = parse("postgresql://localhost/fabric?user=op&currentSchema=one", "/etc/pw");
         assertThat(settings)
                 .isInstanceOfSatisfying(
@@ -44,14 +44,14 @@ class JournalSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"localhost", "127.0.0.1", "127.3.2.1:99", "[::1]:5432"})
-    void onLoopbackNothingIsEncrypted(String host) {
+    void doesNotRequireTlsOnLoopback(String host) {
         assertThat(((PostgreSql) parse("postgresql://" + host + "/d?user=u", "")).options())
                 .isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"db.example.org", "192.0.2.7:5432", "[2001:db8::1]"})
-    void overANetworkTheServerMustProveItself(String host) {
+    void verifiesCertificateOfRemoteServer(String host) {
         assertThat(((PostgreSql) parse("postgresql://" + host + "/d?user=u", "")).options())
                 .containsEntry("sslmode", "verify-full");
     }
@@ -72,7 +72,7 @@ class JournalSettingsTest {
                 "mysql://db/d | must be h2, h2:<folder> or postgresql://",
                 "postgresql://d b/ | Illegal character"
             })
-    void whatIsWrongIsNamedWithItsField(String journal, String problem) {
+    void rejectsInvalidUrlAndNamesTheSetting(String journal, String problem) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse(journal, ""))
                 .withMessageStartingWith("selvedge.node.authority.journal ")
@@ -80,7 +80,7 @@ class JournalSettingsTest {
     }
 
     @Test
-    void aFileHasNoPassword() {
+    void rejectsPasswordFileForH2() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse("h2", "/etc/pw"))
                 .withMessageContaining("leave selvedge.node.authority.password-file empty");

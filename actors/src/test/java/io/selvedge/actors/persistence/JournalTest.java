@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
-import static io.selvedge.actors.persistence.TestJournals.alone;
+import static io.selvedge.actors.persistence.TestJournals.singleNode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.postgres.Database;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
+import io.selvedge.postgres.TestDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,46 +21,44 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests which nodes may open a journal, and the error messages when opening is rejected.
- */
+/** Tests which nodes may open a journal, and the error messages when opening is rejected. */
 @Tag("postgres")
 class JournalTest {
-    private static final Set<String> THREE = Set.of("c1", "c2", "c3");
+    private static final Set<String> THREE_NODES = Set.of("c1", "c2", "c3");
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void aFileServesOneProcess() throws Exception {
-        var holder = Holder.fork(folder.resolve("journal"));
+    void rejectsSecondProcessOnH2() throws Exception {
+        var holder = JournalLockingProcess.fork(directory.resolve("journal"));
         try {
-            assertRefused(
-                    TestJournals.file(folder),
-                    alone("c1"),
-                    "another process uses h2:" + folder.resolve("journal"),
+            assertRejected(
+                    TestJournals.file(directory),
+                    singleNode("c1"),
+                    "another process uses h2:" + directory.resolve("journal"),
                     "three or more cloud nodes share");
         } finally {
             holder.destroy();
             holder.waitFor();
         }
-        Journal.open(TestJournals.file(folder), alone("c1")).close();
+        Journal.open(TestJournals.file(directory), singleNode("c1")).close();
     }
 
     @Test
-    void aFileServesOneNode() {
-        assertRefused(
-                TestJournals.file(folder),
-                TestJournals.of("c1", THREE),
+    void rejectsH2WithSeveralCloudNodes() {
+        assertRejected(
+                TestJournals.file(directory),
+                TestJournals.of("c1", THREE_NODES),
                 "a file for one cloud node, but there are 3 (c1, c2, c3)",
                 "postgresql://");
-        assertThat(folder.resolve("journal")).doesNotExist();
+        assertThat(directory.resolve("journal")).doesNotExist();
     }
 
     @Test
-    void twoCloudNodesAreRefused() throws Exception {
-        assertRefused(
+    void rejectsExactlyTwoCloudNodes() throws Exception {
+        assertRejected(
                 server(POSTGRES.newDatabase()),
                 TestJournals.of("c1", Set.of("c1", "c2")),
                 "two cloud nodes (c1, c2) cannot hold the authority",
@@ -68,77 +66,81 @@ class JournalTest {
     }
 
     @Test
-    void threeShareAServerAndNoneOfThemIsAlone() throws Exception {
+    void rejectsMixOfSingleNodeAndClusteredUse() throws Exception {
         var settings = server(POSTGRES.newDatabase());
-        try (var first = Journal.open(settings, TestJournals.of("c1", THREE));
-                var second = Journal.open(settings, TestJournals.of("c2", THREE))) {
+        try (var first = Journal.open(settings, TestJournals.of("c1", THREE_NODES));
+                var second = Journal.open(settings, TestJournals.of("c2", THREE_NODES))) {
             assertThat(first).hasToString(second.toString());
-            assertRefused(settings, alone("c9"), "in use by c1 and c2", "declare at least three");
+            assertRejected(
+                    settings, singleNode("c9"), "in use by c1 and c2", "declare at least three");
         }
-        try (var _ = Journal.open(settings, alone("c9"))) {
-            assertRefused(settings, alone("c8"), "in use by", "but c8 knows of no cloud node");
-            assertRefused(
+        try (var _ = Journal.open(settings, singleNode("c9"))) {
+            assertRejected(
+                    settings, singleNode("c8"), "in use by", "but c8 knows of no cloud node");
+            assertRejected(
                     settings,
-                    TestJournals.of("c1", THREE),
+                    TestJournals.of("c1", THREE_NODES),
                     "in use by c9, which knows of no other cloud node");
         }
     }
 
     @Test
-    void aDatabaseBelongsToOneFabric() throws Exception {
+    void rejectsDatabaseOfAnotherFabric() throws Exception {
         var settings = server(POSTGRES.newDatabase());
-        Journal.open(settings, alone("c1")).close();
-        assertRefused(
+        Journal.open(settings, singleNode("c1")).close();
+        assertRejected(
                 settings,
                 new JournalModeCheck("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
                 "belongs to the fabric 'fabric-1', not to 'fabric-2'");
     }
 
     @Test
-    void aPasswordFileIsItsOwnersAlone() throws Exception {
+    void rejectsGroupReadableOrMissingPasswordFile() throws Exception {
         var settings = server(POSTGRES.newDatabase());
-        var password = folder.resolve("password");
+        var password = directory.resolve("password");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-r-----"));
-        assertRefused(settings, alone("c1"), "password-file", "chmod 600 " + password);
+        assertRejected(settings, singleNode("c1"), "password-file", "chmod 600 " + password);
         Files.delete(password);
-        assertRefused(settings, alone("c1"), "cannot read " + password);
+        assertRejected(settings, singleNode("c1"), "cannot read " + password);
     }
 
     @Test
-    void aServerThatRefusesSaysWhichFieldIsWrong() throws Exception {
+    void namesWrongSettingWhenConnectionFails() throws Exception {
         var database = POSTGRES.newDatabase();
-        assertRefused(
-                server(new Database("127.0.0.1", 1, "d", "u", "p")),
-                alone("c1"),
+        assertRejected(
+                server(new TestDatabase("127.0.0.1", 1, "d", "u", "p")),
+                singleNode("c1"),
                 "selvedge.node.authority.journal: cannot reach postgresql://127.0.0.1:1/d",
                 "correct host and port");
-        assertRefused(
+        assertRejected(
                 server(renamed(database, "nowhere", database.password())),
-                alone("c1"),
+                singleNode("c1"),
                 "has no database 'nowhere'",
                 "createdb -O selvedge nowhere");
-        assertRefused(
+        assertRejected(
                 server(renamed(database, database.name(), "wrong")),
-                alone("c1"),
+                singleNode("c1"),
                 "refuses user 'selvedge'",
                 "selvedge.node.authority.password-file");
-        assertRefused(
-                JournalSettings.parse(database.url(), "", folder), alone("c1"), "password-file");
+        assertRejected(
+                JournalSettings.parse(database.url(), "", directory),
+                singleNode("c1"),
+                "password-file");
     }
 
     @Test
-    void aDatabaseWithOtherTablesIsLeftAlone() throws Exception {
+    void rejectsDatabaseWithForeignTables() throws Exception {
         var database = POSTGRES.newDatabase();
         execute(database, "CREATE TABLE theirs (x INT)");
-        assertRefused(server(database), alone("c1"), "holds other tables");
+        assertRejected(server(database), singleNode("c1"), "holds other tables");
         execute(database, "DROP TABLE theirs");
-        Journal.open(server(database), alone("c1")).close();
+        Journal.open(server(database), singleNode("c1")).close();
     }
 
     @Test
-    void olderNodesRunBesideNewerTablesButNotBesideOthers() throws Exception {
+    void acceptsNewerSchemaButRejectsChecksumMismatch() throws Exception {
         var database = POSTGRES.newDatabase();
-        Journal.open(server(database), alone("c1")).close();
+        Journal.open(server(database), singleNode("c1")).close();
         execute(
                 database,
                 """
@@ -147,20 +149,20 @@ class JournalTest {
                     installed_by, installed_on, 1, true
                   FROM schema_history WHERE version = '1'
                 """);
-        Journal.open(server(database), alone("c1")).close();
+        Journal.open(server(database), singleNode("c1")).close();
         execute(database, "UPDATE schema_history SET checksum = 8 WHERE version = '1'");
-        assertRefused(server(database), alone("c1"), "are not those of this version");
+        assertRejected(server(database), singleNode("c1"), "are not those of this version");
     }
 
-    private JournalSettings server(Database database) throws IOException {
-        return TestJournals.server(database, folder);
+    private JournalSettings server(TestDatabase database) throws IOException {
+        return TestJournals.server(database, directory);
     }
 
-    private static Database renamed(Database like, String name, String password) {
-        return new Database(like.host(), like.port(), name, like.user(), password);
+    private static TestDatabase renamed(TestDatabase like, String name, String password) {
+        return new TestDatabase(like.host(), like.port(), name, like.user(), password);
     }
 
-    private static void execute(Database database, String sql) throws SQLException {
+    private static void execute(TestDatabase database, String sql) throws SQLException {
         try (var connection =
                         DriverManager.getConnection(
                                 database.jdbcUrl(), database.user(), database.password());
@@ -169,12 +171,12 @@ class JournalTest {
         }
     }
 
-    private static void assertRefused(
-            JournalSettings settings, JournalModeCheck claim, String... says) {
-        assertThatThrownBy(() -> Journal.open(settings, claim).close())
+    private static void assertRejected(
+            JournalSettings settings, JournalModeCheck modeCheck, String... expectedTexts) {
+        assertThatThrownBy(() -> Journal.open(settings, modeCheck).close())
                 .isInstanceOf(JournalException.class)
                 .message()
-                .contains(says)
+                .contains(expectedTexts)
                 .hasLineCount(1);
     }
 }

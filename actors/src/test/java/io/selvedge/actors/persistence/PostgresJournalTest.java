@@ -5,8 +5,8 @@ package io.selvedge.actors.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.postgres.Database;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
+import io.selvedge.postgres.TestDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -21,10 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("postgres")
 class PostgresJournalTest extends JournalContract {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path folder;
-    private Database database;
+    @TempDir private Path directory;
+    private TestDatabase database;
 
     @Override
     @BeforeEach
@@ -34,45 +34,48 @@ class PostgresJournalTest extends JournalContract {
     }
 
     @Override
-    JournalSettings settings(Path folder) throws IOException {
-        return TestJournals.server(database, folder);
+    JournalSettings settings(Path directory) throws IOException {
+        return TestJournals.server(database, directory);
     }
 
     /**
-     * A cloud node that freezes or loses its host during a transaction keeps the lock on an event's sequence number.
+     * A cloud node that freezes or loses its host during a transaction keeps the lock on an event's
+     * sequence number.
      */
     @Test
-    void whoStandsStillAmidATransactionHoldsNobodyUp() throws Exception {
-        var settings = TestJournals.server(POSTGRES.newDatabase(), folder);
-        try (var journal = Journal.open(settings, TestJournals.alone("c1"));
+    void abortsIdleTransactionThatBlocksAnotherWriter() throws Exception {
+        var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
+        try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
                 var frozen = journal.reads().getConnection();
                 var next = journal.reads().getConnection()) {
             frozen.setAutoCommit(false);
-            assertThat(decideFirst(frozen, "frozen")).isEqualTo(1);
-            assertThat(decideFirst(next, "next")).as("after the frozen transaction has timed out").isEqualTo(1);
+            assertThat(insertFirstEvent(frozen, "frozen")).isEqualTo(1);
+            assertThat(insertFirstEvent(next, "next"))
+                    .as("after the frozen transaction has timed out")
+                    .isEqualTo(1);
             assertThatThrownBy(frozen::commit).isInstanceOf(SQLException.class);
         }
     }
 
     @Test
-    void ofTwoThatClaimAtOnceOneFormsACluster() throws Exception {
-        var settings = TestJournals.server(POSTGRES.newDatabase(), folder);
+    void letsOnlyOneOfTwoConcurrentNodesFormCluster() throws Exception {
+        var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
         var all = Set.of("c1", "c2", "c3");
         try (var one = Journal.open(settings, TestJournals.of("c1", all));
                 var two = Journal.open(settings, TestJournals.of("c2", all));
                 var connection = one.reads().getConnection();
-                var forget = connection.createStatement();
+                var reset = connection.createStatement();
                 var threads = Executors.newFixedThreadPool(2)) {
             for (int i = 0; i < 50; i++) {
                 var first = threads.submit(one.membership()::claimForming);
                 var second = threads.submit(two.membership()::claimForming);
                 assertThat(first.get()).isNotEqualTo(second.get());
-                forget.execute("UPDATE authority_seat SET last_member = NULL");
+                reset.execute("UPDATE authority_seat SET last_member = NULL");
             }
         }
     }
 
-    private static int decideFirst(Connection connection, String writer) throws SQLException {
+    private static int insertFirstEvent(Connection connection, String writer) throws SQLException {
         var sql =
                 "INSERT INTO event_journal (persistence_id, sequence_number, writer, event_ser_id,"
                         + " event_ser_manifest, event_payload) VALUES ('Counter|a', 1, ?, 0, '', '')";

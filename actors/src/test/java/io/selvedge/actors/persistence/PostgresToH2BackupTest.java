@@ -5,7 +5,7 @@ package io.selvedge.actors.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,35 +15,37 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
 class PostgresToH2BackupTest extends BackupContract {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Override
-    JournalSettings to(Path folder) {
-        return TestJournals.file(folder);
+    JournalSettings to(Path directory) {
+        return TestJournals.file(directory);
     }
 
     @Override
-    JournalSettings from(Path folder) throws IOException {
-        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(folder));
+    JournalSettings from(Path directory) throws IOException {
+        return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(directory));
     }
 
     /**
      * Only one process can open an H2 file, so the export requests the backup from that process.
      */
     @Test
-    void aFileIsExportedWhileAnotherProcessHasItAndFilledWhenThatEnded() throws Exception {
-        var to = to(folder.resolve("to"));
-        fill(to, lived());
-        var holder = Holder.fork(folder.resolve("to").resolve("journal"));
+    void exportsButDoesNotImportWhileAnotherProcessUsesH2() throws Exception {
+        var to = to(directory.resolve("to"));
+        fill(to, sampleHistory());
+        var holder = JournalLockingProcess.fork(directory.resolve("to").resolve("journal"));
         try {
-            assertThat(rows(export(to))).hasSize(lived().size());
-            assertThatThrownBy(() -> fill(to, lived()))
+            assertThat(rows(export(to))).hasSize(sampleHistory().size());
+            assertThatThrownBy(() -> fill(to, sampleHistory()))
                     .isInstanceOfSatisfying(
                             JournalException.class,
-                            refused -> assertThat(refused.isInUse()).isTrue());
+                            rejected -> assertThat(rejected.isInUse()).isTrue());
         } finally {
             holder.destroyForcibly().waitFor();
         }
-        assertThat(rows(export(to))).as("with a stale export socket left by the killed process").hasSize(lived().size());
+        assertThat(rows(export(to)))
+                .as("with a stale export socket left by the killed process")
+                .hasSize(sampleHistory().size());
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
-import io.selvedge.postgres.Database;
+import io.selvedge.postgres.TestDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,23 +10,21 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Creates journal settings and {@link JournalModeCheck} values for tests.
- */
+/** Creates journal settings and {@link JournalModeCheck} values for tests. */
 public final class TestJournals {
     private TestJournals() {}
 
-    public static JournalSettings file(Path folder) {
-        return JournalSettings.parse("h2:" + folder.resolve("journal"), "", folder);
+    public static JournalSettings file(Path directory) {
+        return JournalSettings.parse("h2:" + directory.resolve("journal"), "", directory);
     }
 
-    public static JournalSettings server(Database database, Path folder) throws IOException {
-        var password = Files.writeString(folder.resolve("password"), database.password() + "\n");
+    public static JournalSettings server(TestDatabase database, Path directory) throws IOException {
+        var password = Files.writeString(directory.resolve("password"), database.password() + "\n");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
-        return JournalSettings.parse(database.url(), password.toString(), folder);
+        return JournalSettings.parse(database.url(), password.toString(), directory);
     }
 
-    public static JournalModeCheck alone(String node) {
+    public static JournalModeCheck singleNode(String node) {
         return of(node, Set.of(node));
     }
 

@@ -24,7 +24,8 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that database connections require TLS 1.3. The fake server implements the PostgreSQL protocol up to the TLS handshake and then disconnects.
+ * Checks that database connections require TLS 1.3. The fake server implements the PostgreSQL
+ * protocol up to the TLS handshake and then disconnects.
  */
 class Tls13SocketFactoryTest {
     private static final int REQUEST_LENGTH = 8;
@@ -32,27 +33,27 @@ class Tls13SocketFactoryTest {
     private final SSLContext tls = tls();
 
     @Test
-    void theDatabaseIsSpokenToInNoOlderTls() throws Exception {
-        assertThat(agreedWith("TLSv1.3")).isEqualTo("TLSv1.3");
-        assertThatThrownBy(() -> agreedWith("TLSv1.2"))
+    void rejectsTlsVersionsBelow13() throws Exception {
+        assertThat(negotiatedVersion("TLSv1.3")).isEqualTo("TLSv1.3");
+        assertThatThrownBy(() -> negotiatedVersion("TLSv1.2"))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("TLSv1.3");
     }
 
-    private String agreedWith(String version) throws Exception {
+    private String negotiatedVersion(String version) throws Exception {
         try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var handshake = new FutureTask<>(() -> shakeHands(server, version));
+            var handshake = new FutureTask<>(() -> acceptHandshake(server, version));
             Thread.ofVirtual().start(handshake);
             var url =
                     "postgresql://127.0.0.1:%d/d?user=u&sslmode=require"
                             .formatted(server.getLocalPort());
-            var connector = JournalDataSource.of(JournalSettings.parse(url, "", Path.of("none")));
-            assertThatThrownBy(connector::connect).isInstanceOf(JournalException.class);
+            var dataSource = JournalDataSource.of(JournalSettings.parse(url, "", Path.of("none")));
+            assertThatThrownBy(dataSource::connect).isInstanceOf(JournalException.class);
             return handshake.get();
         }
     }
 
-    private String shakeHands(ServerSocket server, String version) throws Exception {
+    private String acceptHandshake(ServerSocket server, String version) throws Exception {
         try (var client = server.accept()) {
             client.getInputStream().readNBytes(REQUEST_LENGTH);
             client.getOutputStream().write('S');

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.serialization;
 
-import io.selvedge.actors.allocation.Allocation;
 import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
-import io.selvedge.actors.authority.Wishes;
+import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.entity.EntityId;
@@ -46,14 +46,15 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The example events that the golden files contain. Never change an existing example; add a new one instead.
+ * The example events that the golden files contain. Never change an existing example; add a new one
+ * instead.
  */
 public final class EventExamples {
     private static final Subject EDGE1 = Subject.parse("beijing/uid-1");
     private static final Subject EDGE2 = Subject.parse("beijing/uid-2");
-    private static final IntentVersion MANDATE = new IntentVersion(1, 7);
+    private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 7);
     private static final NodeKeys KEYS =
-            new NodeKeys(Wishes.keys(1, 0).recordKey(), Wishes.keys(1, 0).ikeKey());
+            new NodeKeys(FabricFixture.keys(1, 0).recordKey(), FabricFixture.keys(1, 0).ikeKey());
     private static final AllocationClaim CLAIM =
             new AllocationClaim("edge1", 6, true, cidrs(), KEYS);
 
@@ -70,7 +71,8 @@ public final class EventExamples {
     }
 
     /**
-     * Returns all example events, grouped by the name that their event family had in the first release.
+     * Returns all example events, grouped by the name that their event family had in the first
+     * release.
      */
     static Map<String, List<Object>> families() {
         return Map.of(
@@ -87,8 +89,8 @@ public final class EventExamples {
         var fabric =
                 new FabricIntent(
                         "beijing",
-                        Wishes.cidrs("10.244.0.0/16"),
-                        Wishes.cidrs("10.96.0.0/16"),
+                        FabricFixture.cidrs("10.244.0.0/16"),
+                        FabricFixture.cidrs("10.96.0.0/16"),
                         connectors,
                         new TreeSet<>(List.of(new PodPool(Cidr.parse("fd00:244::/48"), 64))));
         var settings =
@@ -109,7 +111,7 @@ public final class EventExamples {
                 new FabricEvent.Named(new EntityId(EntityKind.COMMUNITY, "line")),
                 new FabricEvent.AddressGiven("uid-1", IpAddress.parse("100.71.0.11")),
                 new FabricEvent.PodsGiven("uid-1", Cidr.parse("fd00:244::/64")),
-                new FabricEvent.PodsClaimed("uid-1", MANDATE, cidrs()),
+                new FabricEvent.PodsClaimed("uid-1", INTENT_VERSION, cidrs()),
                 new FabricEvent.KeysClaimed("uid-1", KEYS),
                 new FabricEvent.KeySpent(KEYS.recordKey()),
                 new FabricEvent.EpochBegun(2),
@@ -140,10 +142,10 @@ public final class EventExamples {
                         new Payload.Revocation(KEYS.recordKey(), "node edge1 is no longer wanted"));
         var relayed = new Report.Tunnel(EDGE2, Stage.RELAYED, Way.RELAY, CAUSE);
         return List.of(
-                new NodeEvent.Declared(MANDATE, spec),
-                new NodeEvent.Removed(MANDATE, null),
+                new NodeEvent.Declared(INTENT_VERSION, spec),
+                new NodeEvent.Removed(INTENT_VERSION, null),
                 new NodeEvent.Granted(
-                        CLAIM, new Allocation(IpAddress.parse("100.71.0.11"), cidrs())),
+                        CLAIM, new NodeAllocation(IpAddress.parse("100.71.0.11"), cidrs())),
                 new NodeEvent.Refused(CLAIM, "node edge1 gets no address"),
                 new NodeEvent.Recovered(record),
                 new NodeEvent.Published(record),
@@ -173,31 +175,29 @@ public final class EventExamples {
         return named(till, record(EDGE1, new Scope.OfService("shop/till"), till));
     }
 
-    private static List<Object> named(Payload wanted, SignedRecord record) {
+    private static List<Object> named(Payload desired, SignedRecord record) {
         return List.of(
-                new ResourceEvent.Declared(MANDATE, wanted),
-                new ResourceEvent.Removed(MANDATE),
+                new ResourceEvent.Declared(INTENT_VERSION, desired),
+                new ResourceEvent.Removed(INTENT_VERSION),
                 new ResourceEvent.Recovered(record),
                 new ResourceEvent.Published(record));
     }
 
     private static List<Object> tunnel() {
-        var account =
+        var origin =
                 new ReportOrigin(EDGE1, new ReportId(2, 42), Way.DIRECT, CAUSE, AT, HLC, RECEIVED);
         return List.of(
-                new TunnelEvent.Planned(account),
-                new TunnelEvent.Established(account),
-                new TunnelEvent.Relayed(account),
-                new TunnelEvent.Lost(account),
-                new TunnelEvent.Moved(account),
-                new TunnelEvent.Rekeyed(account),
-                new TunnelEvent.Refused(account),
-                new TunnelEvent.Removed(account));
+                new TunnelEvent.Planned(origin),
+                new TunnelEvent.Established(origin),
+                new TunnelEvent.Relayed(origin),
+                new TunnelEvent.Lost(origin),
+                new TunnelEvent.Moved(origin),
+                new TunnelEvent.Rekeyed(origin),
+                new TunnelEvent.Refused(origin),
+                new TunnelEvent.Removed(origin));
     }
 
-    /**
-     * Returns one example of every report type.
-     */
+    /** Returns one example of every report type. */
     public static List<Report> reports() {
         return List.of(
                 new Report.Started(CAUSE),
@@ -212,11 +212,11 @@ public final class EventExamples {
     }
 
     private static SortedSet<Cidr> cidrs() {
-        return Wishes.cidrs("10.244.1.0/24");
+        return FabricFixture.cidrs("10.244.1.0/24");
     }
 
     private static SignedRecord record(Subject subject, Scope scope, Payload payload) {
-        return new CheapSigner(Wishes.keys(99, 0).recordKey())
+        return new CheapSigner(FabricFixture.keys(99, 0).recordKey())
                 .sign(subject, scope, new Version(1, 42), payload);
     }
 }

@@ -13,7 +13,7 @@ import akka.serialization.jackson.JacksonObjectMapperProvider;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.authority.Journals;
+import io.selvedge.actors.authority.SampleJournals;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
@@ -36,13 +36,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that every event is serialized exactly as in the first release. The golden files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing files.
+ * Checks that every event is serialized exactly as in the first release. The golden files must
+ * never change. Run with {@code -Dselvedge.golden.write=true} to create missing files.
  */
 class GoldenEventsTest {
-    private static final Path FOLDER = Path.of("src/test/resources/golden");
+    private static final Path GOLDEN_DIRECTORY = Path.of("src/test/resources/golden");
     private static final ActorTestKit KIT =
             ActorTestKit.create(
-                    JournalModule.settings().withFallback(ConfigFactory.load()).resolve());
+                    JournalJacksonModule.settings().withFallback(ConfigFactory.load()).resolve());
     private static final ObjectMapper JSON =
             JacksonObjectMapperProvider.get(KIT.system())
                     .getOrCreate("jackson-json", Optional.empty());
@@ -52,16 +53,14 @@ class GoldenEventsTest {
         KIT.shutdownTestKit();
     }
 
-    /**
-     * An example event and the name of its golden file.
-     */
+    /** An example event and the name of its golden file. */
     record Golden(String name, Object event) {
         String text() throws IOException {
             return Files.readString(file(), UTF_8);
         }
 
         Path file() {
-            return FOLDER.resolve("events").resolve(name + ".json");
+            return GOLDEN_DIRECTORY.resolve("events").resolve(name + ".json");
         }
     }
 
@@ -91,7 +90,7 @@ class GoldenEventsTest {
 
     @ParameterizedTest
     @MethodSource("eventsAndReports")
-    void eventsAreReadAndWrittenAsEver(Golden golden) throws IOException {
+    void serializesEventsAsInGoldenFiles(Golden golden) throws IOException {
         var event = golden.event();
         if (Boolean.getBoolean("selvedge.golden.write") && Files.notExists(golden.file())) {
             Files.writeString(golden.file(), pretty(event), UTF_8);
@@ -105,13 +104,13 @@ class GoldenEventsTest {
 
     @ParameterizedTest
     @MethodSource("types")
-    void everyEventHasAGolden(Class<?> type) {
+    void hasGoldenFileForEveryEventType(Class<?> type) {
         assertThat(eventsAndReports()).extracting(Golden::event).hasAtLeastOneElementOfType(type);
     }
 
     @ParameterizedTest
     @MethodSource("eventsAndReports")
-    void whatLaterVersionsAddIsPassedOver(Golden golden) throws IOException {
+    void ignoresFieldsAddedByLaterVersions(Golden golden) throws IOException {
         var later = golden.text().replaceFirst("\\{", "{ \"addedLater\" : [ 1 ],");
 
         assertThat(JSON.readValue(later, golden.event().getClass())).isEqualTo(golden.event());
@@ -119,16 +118,17 @@ class GoldenEventsTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void theSerializerOfTheJournalKeepsEvents(Golden golden) {
-        assertThat(throughTheJournal(golden.event())).isEqualTo(golden.event());
+    void roundTripsEventsThroughJournalSerializer(Golden golden) {
+        assertThat(roundTrip(golden.event())).isEqualTo(golden.event());
     }
 
     /**
-     * A journal row keeps the class name from the time when it was written, so old names must stay readable.
+     * A journal row keeps the class name from the time when it was written, so old names must stay
+     * readable.
      */
     @ParameterizedTest
     @MethodSource("manifests")
-    void everyManifestIsReadForEver(String manifest, String name) throws IOException {
+    void readsEveryHistoricalManifest(String manifest, String name) throws IOException {
         var golden = events().filter(one -> one.name().equals(name)).findFirst().orElseThrow();
         var serialization = SerializationExtension.get(KIT.system());
         int serializer = serialization.findSerializerFor(golden.event()).identifier();
@@ -142,24 +142,27 @@ class GoldenEventsTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void everyManifestIsNoted(Golden golden) throws IOException {
+    void listsEveryCurrentManifest(Golden golden) throws IOException {
         var serializer = SerializationExtension.get(KIT.system()).findSerializerFor(golden.event());
         var manifest = Serializers.manifestFor(serializer, golden.event());
 
         assertThat(manifests())
-                .as("add the manifest to manifests.txt; if the class was renamed, add" + " its old name to ManifestMigration")
-                .anySatisfy(
-                        noted -> assertThat(noted.get()).containsExactly(manifest, golden.name()));
+                .as(
+                        "add the manifest to manifests.txt; if the class was renamed, add"
+                                + " its old name to ManifestMigration")
+                .anySatisfy(listed ->
+                        assertThat(listed.get()).containsExactly(manifest, golden.name()));
     }
 
     static Stream<Arguments> manifests() throws IOException {
-        return Files.readAllLines(FOLDER.resolve("manifests.txt")).stream()
+        return Files.readAllLines(GOLDEN_DIRECTORY.resolve("manifests.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .map(line -> Arguments.of((Object[]) ("io.selvedge." + line).split(" ", 2)));
     }
 
     /**
-     * The snapshots are in the format of the first release, which writes one after every 100 events.
+     * The snapshots are in the format of the first release, which writes one after every 100
+     * events.
      */
     @ParameterizedTest
     @CsvSource(
@@ -176,7 +179,7 @@ class GoldenEventsTest {
                     io.selvedge.actors.resource.ResourceState$Wanted | {"state":"wanted",INTENT_VERSION,"community":{"name":"line","members":["beijing/uid-1"]},PUBLISHED}
                     io.selvedge.actors.resource.ResourceState$Removed | {"state":"removed",INTENT_VERSION,PUBLISHED}
                     """)
-    void snapshotsOfNamedRecordsAreReadForEver(String manifest, String text)
+    void readsOldCommunityAndServiceSnapshots(String manifest, String text)
             throws NotSerializableException {
         var written =
                 text.replace(
@@ -192,22 +195,20 @@ class GoldenEventsTest {
         assertThat(new String(serialization.serialize(state).get(), UTF_8)).isEqualTo(written);
     }
 
-    /**
-     * Every entity state of the sample fabric must survive a round trip as a snapshot.
-     */
+    /** Every entity state of the sample fabric must survive a round trip as a snapshot. */
     @Test
-    void theSerializerOfTheJournalKeepsStates() {
-        var authority = Journals.lived();
+    void roundTripsStatesThroughJournalSerializer() {
+        var authority = SampleJournals.populatedAuthority();
         for (var id : authority.journals().keySet()) {
             var state = authority.state(id);
-            assertThat(throughTheJournal(state)).as("%s", id).isEqualTo(state);
+            assertThat(roundTrip(state)).as("%s", id).isEqualTo(state);
         }
         assertThat(authority.journals().keySet())
                 .extracting(id -> id.kind())
                 .contains(EntityKind.values());
     }
 
-    private static Object throughTheJournal(Object value) {
+    private static Object roundTrip(Object value) {
         var serialization = SerializationExtension.get(KIT.system());
         var serializer = serialization.findSerializerFor(value);
         String manifest = ((SerializerWithStringManifest) serializer).manifest(value);

@@ -28,49 +28,49 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cloud node for tests that uses the production cluster and sharding settings, and that can be partitioned from the other nodes.
+ * A cloud node for tests that uses the production cluster and sharding settings, and that can be
+ * partitioned from the other nodes.
  */
 public final class CloudNode {
     public final Journal journal;
-    public final Sharding sharding;
-    public final AkkaClusterManager plane;
-    private final Place place;
+    public final AuthoritySharding sharding;
+    public final AkkaClusterManager clusterManager;
+    private final CloudNodeLocation location;
     private volatile @Nullable ActorSystem system;
-    private volatile boolean isCut;
+    private volatile boolean isPartitioned;
 
-    /**
-     * Creates and starts the node.
-     */
-    public CloudNode(Place place, Journal journal, Sharding sharding) {
-        this.place = place;
+    /** Creates and starts the node. */
+    public CloudNode(CloudNodeLocation location, Journal journal, AuthoritySharding sharding) {
+        this.location = location;
         this.journal = journal;
         this.sharding = sharding;
         var settings =
                 new ClusterSettings(
-                        place.address(),
-                        place.port(),
+                        location.address(),
+                        location.port(),
                         ClusterSettings.CLOUD,
                         new TreeSet<>(List.of(Role.CLOUD)),
-                        place.stores());
-        this.plane =
+                        location.stores());
+        this.clusterManager =
                 AkkaClusterManager.start(
-                        settings, ClusterTimings.defaults(), () -> true, new Watched());
-        plane.update(place.all());
+                        settings,
+                        ClusterTimings.defaults(),
+                        () -> true,
+                        new PartitionableSharding());
+        clusterManager.update(location.all());
     }
 
     public ActorSystem system() {
         var current = system;
         if (current == null) {
-            throw new IllegalStateException(place.address() + " has not started");
+            throw new IllegalStateException(location.address() + " has not started");
         }
         return current;
     }
 
-    /**
-     * Returns the addresses of the members that this node sees as Up and reachable.
-     */
+    /** Returns the addresses of the members that this node sees as Up and reachable. */
     public SortedSet<String> up() {
-        return plane.members().stream()
+        return clusterManager.members().stream()
                 .filter(member -> member.status().equals("Up") && member.reachable())
                 .map(ClusterMember::address)
                 .map(address -> address.substring(0, address.lastIndexOf(':')))
@@ -78,32 +78,35 @@ public final class CloudNode {
     }
 
     /**
-     * Blocks Akka cluster traffic between this node and all others, in both directions. The partition persists if the actor system restarts.
+     * Blocks Akka cluster traffic between this node and all others, in both directions. The
+     * partition persists if the actor system restarts.
      */
-    public void cut() {
-        isCut = true;
-        place.all().forEach(other -> throttle(other, Blackhole$.MODULE$));
+    public void partition() {
+        isPartitioned = true;
+        location.all().forEach(other -> throttle(other, Blackhole$.MODULE$));
     }
 
     public void heal() {
-        isCut = false;
-        place.all().forEach(other -> throttle(other, Unthrottled$.MODULE$));
+        isPartitioned = false;
+        location.all().forEach(other -> throttle(other, Unthrottled$.MODULE$));
     }
 
     private void throttle(IpAddress other, ThrottleMode mode) {
-        var peer = new Address("akka", AkkaClusterManager.SYSTEM, other.toString(), place.port());
+        var peer =
+                new Address("akka", AkkaClusterManager.SYSTEM, other.toString(), location.port());
         if (system() instanceof ExtendedActorSystem extended
                 && extended.provider() instanceof RemoteActorRefProvider remote
-                && !other.equals(place.address())) {
+                && !other.equals(location.address())) {
             var command = new SetThrottle(peer, Direction.Both$.MODULE$, mode);
             var _ = remote.transport().managementCommand(command);
         }
     }
 
     /**
-     * Wraps the production sharding component and enables Artery's test mode, which allows traffic to be blocked.
+     * Wraps the production sharding component and enables Artery's test mode, which allows traffic
+     * to be blocked.
      */
-    private final class Watched implements ClusterComponent {
+    private final class PartitionableSharding implements ClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.parseString("akka.remote.artery.advanced.test-mode = on")
@@ -113,8 +116,8 @@ public final class CloudNode {
         @Override
         public void moveIn(akka.actor.typed.ActorSystem<?> started) {
             system = started.classicSystem();
-            if (isCut) {
-                cut();
+            if (isPartitioned) {
+                partition();
             }
             sharding.moveIn(started);
         }

@@ -11,8 +11,8 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
-import io.selvedge.actors.persistence.Journaled;
-import io.selvedge.actors.persistence.Slice;
+import io.selvedge.actors.persistence.JournalSerializable;
+import io.selvedge.actors.persistence.ProjectionSlice;
 import java.util.Set;
 
 /**
@@ -25,16 +25,14 @@ public final class Counter
 
     public sealed interface Command extends HmacMessage {}
 
-    /**
-     * Increments the counter, unless {@code cause} equals the cause of the previous increment.
-     */
+    /** Increments the counter, unless {@code cause} equals the cause of the previous increment. */
     public record Count(String cause, ActorRef<State> replyTo) implements Command {}
 
     public record Get(ActorRef<State> replyTo) implements Command {}
 
-    public record Counted(String cause) implements Journaled {}
+    public record Counted(String cause) implements JournalSerializable {}
 
-    public record State(long count, String lastCause) implements Journaled, HmacMessage {}
+    public record State(long count, String lastCause) implements JournalSerializable, HmacMessage {}
 
     private final PersistenceId id;
 
@@ -52,11 +50,11 @@ public final class Counter
     }
 
     static ShardedKind<Command> remembered() {
-        return kind(new ShardedKind.Stay.Remembered());
+        return kind(new ShardedKind.Retention.Remembered());
     }
 
-    static ShardedKind<Command> kind(ShardedKind.Stay stay) {
-        return new ShardedKind<>(KEY, stay, context -> create(context.getEntityId()));
+    static ShardedKind<Command> kind(ShardedKind.Retention retention) {
+        return new ShardedKind<>(KEY, retention, context -> create(context.getEntityId()));
     }
 
     @Override
@@ -86,7 +84,7 @@ public final class Counter
 
     @Override
     public Set<String> tagsFor(Counted event) {
-        return Set.of(Slice.of(id).tag(KEY.name()));
+        return Set.of(ProjectionSlice.of(id).tag(KEY.name()));
     }
 
     @Override

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.sharding.Counter.Count;
 import io.selvedge.actors.sharding.Counter.State;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,23 +22,24 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests sharding failover with three cloud nodes and a PostgreSQL journal. One node is partitioned, downs itself, restarts and rejoins.
+ * Tests sharding failover with three cloud nodes and a PostgreSQL journal. One node is partitioned,
+ * downs itself, restarts and rejoins.
  */
 @Tag("slow")
 class FailoverTest {
-    private static final int PROMISED_SECONDS = 25;
-    private static final Duration ASK = Duration.ofSeconds(2);
+    private static final int TARGET_SECONDS = 25;
+    private static final Duration ASK_TIMEOUT = Duration.ofSeconds(2);
     private static final List<String> IDS = List.of("a", "b", "c", "d", "e", "f");
     private static final ShardedKind<Counter.Command> COUNTERS = Counter.remembered();
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void entitiesAnswerElsewhereAndNothingIsDecidedTwice() throws Exception {
-        var settings = TestJournals.server(POSTGRES.newDatabase(), folder);
-        try (var cloud = new CloudNodes(3, folder)) {
+    void movesEntitiesWithoutDuplicateEventsAfterPartition() throws Exception {
+        var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
+        try (var cloud = new CloudNodes(3, directory)) {
             var nodes = cloud.start(settings, List.of(COUNTERS));
             var first = nodes.getFirst();
             var second = nodes.get(1);
@@ -46,9 +47,9 @@ class FailoverTest {
                 countAt(second, id, "before");
             }
 
-            var cutSystem = first.system();
-            first.cut();
-            long cutAt = System.nanoTime();
+            var partitionedSystem = first.system();
+            first.partition();
+            long partitionedAt = System.nanoTime();
             // The old owners have not detected the partition yet. Commands that they still accept
             // must be neither lost nor applied twice.
             var oldOwner = new ArrayList<Optional<State>>();
@@ -56,19 +57,20 @@ class FailoverTest {
             for (var id : IDS) {
                 countAt(second, id, "during");
             }
-            var took = Duration.ofNanos(System.nanoTime() - cutAt);
+            var took = Duration.ofNanos(System.nanoTime() - partitionedAt);
             System.out.printf(
                     "FIGURE all entities reply %.1f s after the partition (target %d s)%n",
-                    took.toMillis() / 1e3, PROMISED_SECONDS);
+                    took.toMillis() / 1e3, TARGET_SECONDS);
             assertThat(oldOwner).anySatisfy(answer -> assertThat(answer).isPresent());
 
             // The partitioned node downs itself and restarts. It must not form a separate cluster.
             await().atMost(Duration.ofSeconds(60))
                     .until(() ->
-                            !first.system().equals(cutSystem) && !first.plane.uptime().isZero());
+                            !first.system().equals(partitionedSystem)
+                                    && !first.clusterManager.uptime().isZero());
             await().during(Duration.ofSeconds(10))
                     .atMost(Duration.ofSeconds(12))
-                    .until(() -> first.plane.members().isEmpty());
+                    .until(() -> first.clusterManager.members().isEmpty());
             first.heal();
             await("the partitioned node to rejoin the cluster")
                     .atMost(Duration.ofSeconds(60))
@@ -81,9 +83,7 @@ class FailoverTest {
         }
     }
 
-    /**
-     * Retries the command until it gets a reply, as real callers do. The command is idempotent.
-     */
+    /** Retries the command until it gets a reply, as real callers do. The command is idempotent. */
     private static State countAt(CloudNode node, String id, String cause) {
         return await().atMost(Duration.ofSeconds(60))
                 .until(() -> tryCount(node, id, cause), Optional::isPresent)
@@ -95,7 +95,7 @@ class FailoverTest {
                 .entity(COUNTERS, id)
                 .flatMap(entity -> {
                     try {
-                        var reply = entity.<State>ask(to -> new Count(cause, to), ASK);
+                        var reply = entity.<State>ask(to -> new Count(cause, to), ASK_TIMEOUT);
                         return Optional.of(reply.toCompletableFuture().join());
                     } catch (CompletionException unanswered) {
                         return Optional.empty();

@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which events a Tunnel entity journals for the reports from the two ends of its tunnel.
- */
+/** Tests which events a Tunnel entity journals for the reports from the two ends of its tunnel. */
 class TunnelEntityTest {
     private static final Subject ONE = Subject.parse("beijing/uid-1");
     private static final Subject OTHER = Subject.parse("beijing/uid-2");
@@ -32,50 +30,53 @@ class TunnelEntityTest {
     private String rule = "a rule";
 
     @Test
-    void theEndOfWhatNeverWasIsNotTold() {
-        assertThat(hear(ONE, Stage.REMOVED)).isEmpty();
-        assertThat(hear(ONE, Stage.PLANNED, Stage.REMOVED, Stage.REMOVED))
+    void ignoresRemovalOfUnreportedTunnel() {
+        assertThat(submit(ONE, Stage.REMOVED)).isEmpty();
+        assertThat(submit(ONE, Stage.PLANNED, Stage.REMOVED, Stage.REMOVED))
                 .extracting(Object::getClass)
                 .containsExactly(TunnelEvent.Planned.class, TunnelEvent.Removed.class);
-        assertThat(hear(OTHER, Stage.REMOVED)).as("the other end never reported the tunnel").isEmpty();
+        assertThat(submit(OTHER, Stage.REMOVED))
+                .as("the other end never reported the tunnel")
+                .isEmpty();
     }
 
     @Test
-    void whatIsNotToldIsAnsweredAllTheSame() {
+    void acknowledgesIgnoredReport() {
         var command = new TunnelCommand.Hear(OTHER, List.of(report(ONE, Stage.REMOVED)));
         assertThat(entity.decide(state, command).outgoing()).hasSize(1);
     }
 
     @Test
-    void whatCarriedOnceAndIsFoundToCarryNothingIsLost() {
+    void journalsLossWhenEstablishedTunnelIsFoundDown() {
         rule = Cause.found("no healthy path");
 
-        assertThat(hear(ONE, Stage.PLANNED, Stage.PLANNED))
+        assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
                 .hasOnlyElementsOfType(TunnelEvent.Planned.class);
-        hear(ONE, Stage.ESTABLISHED);
-        assertThat(hear(ONE, Stage.PLANNED, Stage.PLANNED))
+        submit(ONE, Stage.ESTABLISHED);
+        assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
                 .hasSize(2)
                 .hasOnlyElementsOfType(TunnelEvent.Lost.class);
     }
 
     @Test
-    void whatIsDatedBeforeTheLastWordWasWhenItWasHeard() {
-        assertThat(hear(ONE, Stage.ESTABLISHED).getFirst().account().hlc()).isEqualTo(clock);
+    void usesReceiveTimeWhenReportPredatesPreviousReport() {
+        assertThat(submit(ONE, Stage.ESTABLISHED).getFirst().account().hlc()).isEqualTo(clock);
         clock = Hlc.ZERO;
 
-        assertThat(hear(ONE, Stage.REMOVED).getFirst().account().hlc()).isEqualTo(new Hlc(900, 0));
+        assertThat(submit(ONE, Stage.REMOVED).getFirst().account().hlc())
+                .isEqualTo(new Hlc(900, 0));
     }
 
-    private List<TunnelEvent> hear(Subject reporter, Stage... stages) {
-        var said = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
+    private List<TunnelEvent> submit(Subject reporter, Stage... stages) {
+        var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
-        var events = entity.decide(state, new TunnelCommand.Hear(peer, said)).events();
+        var events = entity.decide(state, new TunnelCommand.Hear(peer, tunnelReports)).events();
         events.forEach(event -> state = entity.evolve(state, event));
         return events;
     }
 
     private TunnelReport report(Subject reporter, Stage stage) {
-        var account =
+        var origin =
                 new ReportOrigin(
                         reporter,
                         new ReportId(1, ++reports),
@@ -84,6 +85,6 @@ class TunnelEntityTest {
                         Instant.EPOCH,
                         clock,
                         Instant.ofEpochMilli(900));
-        return new TunnelReport(stage, account);
+        return new TunnelReport(stage, origin);
     }
 }

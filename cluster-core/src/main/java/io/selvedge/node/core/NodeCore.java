@@ -11,10 +11,10 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.Reachability;
+import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.HostNetwork;
-import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.TcpFallbackPlan;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.WorkerBypassPlan;
 import io.selvedge.plan.service.FlapDamping;
@@ -36,270 +36,287 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that coordinates a node's components. It turns each event from one component ({@link NodeInput}) into actions for the others ({@link NodeEffect}).
+ * The state machine that coordinates a node's components. It turns each event from one component
+ * ({@link NodeInput}) into actions for the others ({@link NodeEffect}).
+ *
  * <pre>
  * records --ViewUpdated--> plan --Reconcile--> host --PlanApplied--> paths --PathsObserved--> gossip
  *                                               ^                      |
  *                                               +----DriftSuspected----+
  * </pre>
- * <p>Plan and path changes are also reported to the authority. A restarted component has lost its state, so the current state is then sent to all components again; the others ignore the duplicates.
- * <p>Not thread-safe. The effects do not depend on each other, so they may be executed on other threads.
+ *
+ * <p>Plan and path changes are also reported to the authority. A restarted component has lost its
+ * state, so the current state is then sent to all components again; the others ignore the
+ * duplicates.
+ *
+ * <p>Not thread-safe. The effects do not depend on each other, so they may be executed on other
+ * threads.
  */
 public final class NodeCore {
     /**
-     * The interval between {@link NodeInput.PublishDue} events. It is long because a write that failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
+     * The interval between {@link NodeInput.PublishDue} events. It is long because a write that
+     * failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
      */
-    public static final Duration PUBLISH_AGAIN = Duration.ofMinutes(1);
+    public static final Duration REPUBLISH_INTERVAL = Duration.ofMinutes(1);
 
     private final Function<View, Plan> planner;
-    private final ReconcileScheduler machine;
-    private final ChangeReporter chronicle = new ChangeReporter();
+    private final ReconcileScheduler scheduler;
+    private final ChangeReporter reporter = new ChangeReporter();
     private final Map<Slot, SignedRecord> published = new LinkedHashMap<>();
     private final List<NodeEffect> effects = new ArrayList<>();
-    private final Map<RecordType, Payload> said = new TreeMap<>();
+    private final Map<RecordType, Payload> localRecords = new TreeMap<>();
     private @Nullable View view;
     private @Nullable Services services;
-    private Map<Subject, FlapDamping.Probed> probed = Map.of();
-    private NodeInput.@Nullable PathsSeen looked;
-    private @Nullable IpAddress bound;
-    private boolean unplanned;
-    private Set<IpAddress> silent = Set.of();
-    private Set<Subject> blocked = Set.of();
-    private Set<Subject> pastWorkers = Set.of();
-    private UplinkChoice way = UplinkChoice.PLAIN;
+    private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
+    private NodeInput.@Nullable PathsObserved lastPaths;
+    private @Nullable IpAddress boundAddress;
+    private boolean planningFailed;
+    private Set<IpAddress> unresponsive = Set.of();
+    private Set<Subject> udpBlocked = Set.of();
+    private Set<Subject> bypassedWorkers = Set.of();
+    private UplinkChoice uplinkChoice = UplinkChoice.HOST_ROUTES;
     private HostNetwork underlay = HostNetwork.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
-    private SortedSet<Subject> near = new TreeSet<>();
+    private SortedSet<Subject> reachablePeers = new TreeSet<>();
 
     /**
      * Creates a core without a view or a plan.
-     * @param planner computes the plan for each new view, for example {@link io.selvedge.plan.IncrementalPlanner}
+     *
+     * @param planner computes the plan for each new view, for example {@link
+     *     io.selvedge.plan.IncrementalPlanner}
      * @param interval the time between drift checks once the plan is applied
      * @param backoff the retry delay after a failed reconcile pass
      */
     public NodeCore(Function<View, Plan> planner, Duration interval, Backoff backoff) {
         this.planner = planner;
-        this.machine = new ReconcileScheduler(interval, backoff, effects::add);
+        this.scheduler = new ReconcileScheduler(interval, backoff, effects::add);
     }
 
-    /**
-     * Returns the current view, or null until the fabric settings are known.
-     */
-    public @Nullable View believed() {
+    /** Returns the current view, or null until the fabric settings are known. */
+    public @Nullable View currentView() {
         return view;
     }
 
-    /**
-     * Returns the plan for the current view, or null until the fabric settings are known.
-     */
-    public @Nullable Plan planned() {
-        return machine.wanted();
+    /** Returns the plan for the current view, or null until the fabric settings are known. */
+    public @Nullable Plan desiredPlan() {
+        return scheduler.desired();
     }
 
     /**
      * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
      */
-    public @Nullable Plan held() {
-        return machine.held();
+    public @Nullable Plan appliedPlan() {
+        return scheduler.applied();
     }
 
-    /**
-     * Handles one event and returns the actions that the caller must execute.
-     */
+    /** Handles one event and returns the actions that the caller must execute. */
     public List<NodeEffect> on(NodeInput input) {
         switch (input) {
-            case NodeInput.Believed(var view) -> believe(view);
-            case NodeInput.Served(var now) -> {
+            case NodeInput.ViewUpdated(var view) -> updateView(view);
+            case NodeInput.ServicesUpdated(var now) -> {
                 services = now;
-                serve();
+                updateServices();
             }
-            case NodeInput.Probed(var peers) -> {
+            case NodeInput.PeersProbed(var peers) -> {
                 probed = peers;
-                serve();
+                updateServices();
             }
-            case NodeInput.RelaysProven(var paths) -> {
-                chronicle.proven(paths);
-                notePaths();
+            case NodeInput.RelaysVerified(var paths) -> {
+                reporter.verifiedRelays(paths);
+                reportPaths();
             }
-            case NodeInput.Said(var payload) -> {
-                said.put(payload.type(), payload);
-                effects.add(new NodeEffect.Say(payload));
+            case NodeInput.LocalRecordChanged(var payload) -> {
+                localRecords.put(payload.type(), payload);
+                effects.add(new NodeEffect.PublishLocalRecord(payload));
             }
-            case NodeInput.Surrounded(var now) -> surround(now);
-            case NodeInput.ConnectorSilent(var addresses) -> {
-                silent = addresses;
-                planAgain();
+            case NodeInput.HostNetworkChanged(var now) -> updateHostNetwork(now);
+            case NodeInput.ConnectorUnresponsive(var addresses) -> {
+                unresponsive = addresses;
+                replan();
             }
             case NodeInput.UdpBlocked(var connectors) -> {
-                blocked = connectors;
-                planAgain();
+                udpBlocked = connectors;
+                replan();
             }
-            case NodeInput.WorkersAway(var connectors) -> {
-                pastWorkers = connectors;
-                planAgain();
+            case NodeInput.WorkersUnreachable(var connectors) -> {
+                bypassedWorkers = connectors;
+                replan();
             }
-            case NodeInput.Steered(var other) -> {
-                way = other;
-                planAgain();
+            case NodeInput.UplinkChanged(var other) -> {
+                uplinkChoice = other;
+                replan();
             }
-            case NodeInput.MachineHolds(var plan) -> hold(plan);
-            case NodeInput.MachineHoldsPart(var plan) -> {
-                if (machine.holdsPart(plan)) {
-                    open(plan);
+            case NodeInput.PlanApplied(var plan) -> onPlanApplied(plan);
+            case NodeInput.PlanPartlyApplied(var plan) -> {
+                if (scheduler.onPartlyApplied(plan)) {
+                    activate(plan);
                 }
             }
-            case NodeInput.MachineFailed _ -> machine.failed();
-            case NodeInput.MachineDoubted _ -> {
-                machine.look();
-                effects.add(new NodeEffect.DoubtPaths());
+            case NodeInput.ReconcileFailed _ -> scheduler.onFailed();
+            case NodeInput.DriftSuspected _ -> {
+                scheduler.resync();
+                effects.add(new NodeEffect.RecheckPaths());
             }
-            case NodeInput.LookDue _ -> machine.look();
-            case NodeInput.PathLimited(var peer, var mtu) ->
-                    effects.add(new NodeEffect.LimitPath(peer, mtu));
+            case NodeInput.ResyncDue _ -> scheduler.resync();
+            case NodeInput.PathMtuMeasured(var peer, var mtu) ->
+                    effects.add(new NodeEffect.SetPathMtu(peer, mtu));
             case NodeInput.ForwardingProbed(var connector, var answered) ->
-                    effects.add(new NodeEffect.JudgeConnector(connector, answered));
-            case NodeInput.PathsSeen seen -> see(seen);
-            case NodeInput.Detoured(var peer) -> effects.add(new NodeEffect.TellDetour(peer));
-            case NodeInput.DetourHeard(var peer) -> effects.add(new NodeEffect.DoubtPath(peer));
-            case NodeInput.Published(var records) -> {
+                    effects.add(new NodeEffect.RecordForwardingProbe(connector, answered));
+            case NodeInput.PathsObserved seen -> onPathsObserved(seen);
+            case NodeInput.FellBackToRelay(var peer) ->
+                    effects.add(new NodeEffect.AnnounceRelayFallback(peer));
+            case NodeInput.PeerFellBackToRelay(var peer) ->
+                    effects.add(new NodeEffect.RecheckPath(peer));
+            case NodeInput.RecordsPublished(var records) -> {
                 records.forEach(record -> published.put(record.slot(), record));
                 effects.add(new NodeEffect.Publish(records));
             }
-            case NodeInput.ReportsDelivered(var whole) -> note(chronicle.delivered(whole));
-            case NodeInput.PublishDue _ -> publishAgain();
-            case NodeInput.PartStarted _ -> remind();
+            case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));
+            case NodeInput.PublishDue _ -> republish();
+            case NodeInput.ComponentStarted _ -> resendState();
         }
-        var taken = List.copyOf(effects);
+        var result = List.copyOf(effects);
         effects.clear();
-        return taken;
+        return result;
     }
 
-    private void believe(View believed) {
-        if (believed.settings() == null) {
+    private void updateView(View newView) {
+        if (newView.settings() == null) {
             return; // No settings yet: leave the host's fail-closed state unchanged.
         }
-        view = believed;
-        note(chronicle.heardIn(believed.epoch()));
-        plan(believed);
-        effects.add(new NodeEffect.Believe(believed));
-        serve();
+        view = newView;
+        report(reporter.onEpoch(newView.epoch()));
+        plan(newView);
+        effects.add(new NodeEffect.UpdateView(newView));
+        updateServices();
         join();
     }
 
     /**
-     * Requests an update of the service rules, but only once the services have been loaded. Until then, the rules left by the previous process are better than none.
+     * Requests an update of the service rules, but only once the services have been loaded. Until
+     * then, the rules left by the previous process are better than none.
      */
-    private void serve() {
-        var plan = machine.held();
+    private void updateServices() {
+        var plan = scheduler.applied();
         if (services != null && view != null && plan != null) {
-            effects.add(new NodeEffect.KeepServices(services, view, plan, probed));
+            effects.add(new NodeEffect.UpdateServices(services, view, plan, probed));
         }
     }
 
-    private void planAgain() {
+    private void replan() {
         if (view != null) {
             plan(view);
         }
     }
 
-    private void plan(View believed) {
+    private void plan(View newView) {
         try {
-            var byUdp = WorkerBypassPlan.of(planner.apply(believed), pastWorkers);
-            var byRecords = OverTcp.of(way.of(byUdp, underlay), blocked);
-            var plan = underlay.routed(underlay.sparedBy(byRecords, believed), silent);
-            var overlaps = underlay.overlaps(believed);
+            var byUdp = WorkerBypassPlan.of(planner.apply(newView), bypassedWorkers);
+            var withTransport =
+                    TcpFallbackPlan.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
+            var plan =
+                    underlay.withEdgeRoutes(
+                            underlay.withOverlapExceptions(withTransport, newView), unresponsive);
+            var overlaps = underlay.overlaps(newView);
             if (!overlaps.equals(overlapping)) {
                 overlapping = overlaps;
-                effects.add(new NodeEffect.Overlapping(overlaps));
+                effects.add(new NodeEffect.WarnOverlaps(overlaps));
             }
-            if (unplanned) {
-                unplanned = false;
-                effects.add(new NodeEffect.Unplanned(null));
+            if (planningFailed) {
+                planningFailed = false;
+                effects.add(new NodeEffect.SetPlanningFault(null));
             }
-            machine.want(plan);
-            note(chronicle.planned(plan));
+            scheduler.setDesired(plan);
+            report(reporter.planned(plan));
         } catch (RuntimeException bug) {
-            unplanned = true;
-            effects.add(new NodeEffect.Unplanned(bug));
+            planningFailed = true;
+            effects.add(new NodeEffect.SetPlanningFault(bug));
         }
     }
 
-    private void surround(HostNetwork now) {
-        boolean news = !now.equals(underlay);
+    private void updateHostNetwork(HostNetwork now) {
+        boolean changed = !now.equals(underlay);
         underlay = now;
-        if (news && view != null) {
+        if (changed && view != null) {
             plan(view);
         }
     }
 
-    private void hold(Plan plan) {
-        if (machine.holds(plan)) {
-            open(plan);
+    private void onPlanApplied(Plan plan) {
+        if (scheduler.onApplied(plan)) {
+            activate(plan);
         }
     }
 
-    private void open(Plan plan) {
-        effects.add(new NodeEffect.KeepPaths(plan));
-        serve();
+    private void activate(Plan plan) {
+        effects.add(new NodeEffect.UpdatePaths(plan));
+        updateServices();
         if (plan.ownAddress() != null) {
-            bound = plan.ownAddress();
+            boundAddress = plan.ownAddress();
             effects.add(new NodeEffect.Bind(plan.ownAddress()));
             join();
         }
     }
 
     private void join() {
-        if (bound != null && view != null) {
-            effects.add(new NodeEffect.Join(view));
+        if (boundAddress != null && view != null) {
+            effects.add(new NodeEffect.JoinCluster(view));
         }
     }
 
-    private void see(NodeInput.PathsSeen seen) {
-        var reachability = Reachability.of(seen.plan(), seen.observed(), seen.paths());
-        if (!reachability.peers().equals(near)) {
-            near = reachability.peers();
-            effects.add(new NodeEffect.Reach(near));
+    private void onPathsObserved(NodeInput.PathsObserved seen) {
+        var reachability = PeerReachability.of(seen.plan(), seen.observed(), seen.paths());
+        if (!reachability.peers().equals(reachablePeers)) {
+            reachablePeers = reachability.peers();
+            effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
         }
-        if (!reachability.sightings().isEmpty()) {
-            effects.add(new NodeEffect.Sight(reachability.sightings()));
+        if (!reachability.observedEndpoints().isEmpty()) {
+            effects.add(new NodeEffect.SetObservedEndpoints(reachability.observedEndpoints()));
         }
-        looked = seen;
-        notePaths();
+        lastPaths = seen;
+        reportPaths();
     }
 
-    private void notePaths() {
-        if (looked != null) {
-            note(chronicle.seen(looked.plan(), looked.observed(), looked.paths(), this::isDead));
+    private void reportPaths() {
+        if (lastPaths != null) {
+            report(
+                    reporter.onPathsObserved(
+                            lastPaths.plan(),
+                            lastPaths.observed(),
+                            lastPaths.paths(),
+                            this::isDown));
         }
     }
 
-    private boolean isDead(Subject peer) {
-        return probed.get(peer) instanceof FlapDamping.Probed(var health, _)
-                && health == Health.DEAD;
+    private boolean isDown(Subject peer) {
+        return probed.get(peer) instanceof FlapDamping.ProbeResult(var health, _)
+                && health == Health.DOWN;
     }
 
-    private void note(List<Report> reports) {
+    private void report(List<Report> reports) {
         if (!reports.isEmpty()) {
-            effects.add(new NodeEffect.Note(reports));
+            effects.add(new NodeEffect.EnqueueReports(reports));
         }
     }
 
-    private void remind() {
-        if (machine.held() != null) {
-            effects.add(new NodeEffect.KeepPaths(machine.held()));
+    private void resendState() {
+        if (scheduler.applied() != null) {
+            effects.add(new NodeEffect.UpdatePaths(scheduler.applied()));
         }
-        if (bound != null) {
-            effects.add(new NodeEffect.Bind(bound));
+        if (boundAddress != null) {
+            effects.add(new NodeEffect.Bind(boundAddress));
         }
         if (view != null) {
-            effects.add(new NodeEffect.Believe(view));
-            effects.add(new NodeEffect.Reach(near));
+            effects.add(new NodeEffect.UpdateView(view));
+            effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
         }
-        said.values().forEach(payload -> effects.add(new NodeEffect.Say(payload)));
-        serve();
+        localRecords
+                .values()
+                .forEach(payload -> effects.add(new NodeEffect.PublishLocalRecord(payload)));
+        updateServices();
     }
 
-    private void publishAgain() {
+    private void republish() {
         if (!published.isEmpty()) {
             effects.add(new NodeEffect.Publish(published.values()));
         }

@@ -24,143 +24,136 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An action that {@link NodeCore} asks one of the node's components to execute. Components must tolerate receiving the same action more than once.
+ * An action that {@link NodeCore} asks one of the node's components to execute. Components must
+ * tolerate receiving the same action more than once.
  */
 public sealed interface NodeEffect {
     /**
-     * Runs one reconcile pass that applies the plan to the host. The pass ends with {@link NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link NodeInput.ReconcileFailed}, and no other pass starts before then.
+     * Runs one reconcile pass that applies the plan to the host. The pass ends with {@link
+     * NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link
+     * NodeInput.ReconcileFailed}, and no other pass starts before then.
      */
     record Reconcile(Plan plan, Pass kind) implements NodeEffect {}
 
-    /**
-     * The purpose of a reconcile pass.
-     */
+    /** The purpose of a reconcile pass. */
     enum Pass {
-        /**
-         * Applies a plan that has not been fully applied to the host yet.
-         */
+        /** Applies a plan that has not been fully applied to the host yet. */
         CHANGE,
         /**
-         * Rechecks a plan that is already applied. Any difference on the host was made by another program.
+         * Rechecks a plan that is already applied. Any difference on the host was made by another
+         * program.
          */
         DRIFT,
         /**
-         * Records a plan that has the same resources as the applied plan and differs only in details such as their reasons. No drift is suspected, so the host is not inspected.
+         * Records a plan that has the same resources as the applied plan and differs only in
+         * details such as their reasons. No drift is suspected, so the host is not inspected.
          */
-        REASONS
+        REASONS_ONLY
     }
 
     /**
-     * Schedules {@link NodeInput.ResyncDue} after the delay, replacing any previously scheduled resync.
+     * Schedules {@link NodeInput.ResyncDue} after the delay, replacing any previously scheduled
+     * resync.
      */
-    record LookAfter(Duration pause) implements NodeEffect {}
+    record ScheduleResync(Duration delay) implements NodeEffect {}
+
+    /** Gives the path controller the plan that has just been applied to the host. */
+    record UpdatePaths(Plan plan) implements NodeEffect {}
 
     /**
-     * Gives the path controller the plan that has just been applied to the host.
-     */
-    record KeepPaths(Plan plan) implements NodeEffect {}
-
-    /**
-     * Reports to the operator that no plan could be computed from the current view, so the previous plan remains in effect.
+     * Reports to the operator that no plan could be computed from the current view, so the previous
+     * plan remains in effect.
+     *
      * @param error the cause, or null to clear the fault because planning works again
      */
-    record Unplanned(@Nullable RuntimeException why) implements NodeEffect {}
+    record SetPlanningFault(@Nullable RuntimeException error) implements NodeEffect {}
 
     /**
      * Gives the service controller all inputs for the service load-balancing rules.
-     * @param plan the plan that is already applied to the host, so that the packet filter is in place before the service rules
+     *
+     * @param plan the plan that is already applied to the host, so that the packet filter is in
+     *     place before the service rules
      */
-    record KeepServices(
-            Services services, View view, Plan plan, Map<Subject, FlapDamping.Probed> peers)
+    record UpdateServices(
+            Services services, View view, Plan plan, Map<Subject, FlapDamping.ProbeResult> peers)
             implements NodeEffect {}
 
-    /**
-     * Publishes a record about the local node through gossip.
-     */
-    record Say(Payload payload) implements NodeEffect {}
+    /** Publishes a record about the local node through gossip. */
+    record PublishLocalRecord(Payload payload) implements NodeEffect {}
 
     /**
-     * Warns the operator about address overlaps. The map contains each affected prefix of the host's network and the fabric prefix that it overlaps.
+     * Warns the operator about address overlaps. The map contains each affected prefix of the
+     * host's network and the fabric prefix that it overlaps.
      */
-    record Overlapping(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
-        public Overlapping {
+    record WarnOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
+        public WarnOverlaps {
             prefixes = new TreeMap<>(prefixes);
         }
     }
 
     /**
-     * Asks the path controller to recheck its routes, because another program may have changed them.
+     * Asks the path controller to recheck its routes, because another program may have changed
+     * them.
      */
-    record DoubtPaths() implements NodeEffect {}
+    record RecheckPaths() implements NodeEffect {}
 
     /**
      * Asks the path controller to recheck the direct path to a peer, because the path may be down.
      */
-    record DoubtPath(Subject peer) implements NodeEffect {}
+    record RecheckPath(Subject peer) implements NodeEffect {}
 
     /**
-     * Notifies a peer through gossip that this node has fallen back from the direct path to the relay.
+     * Notifies a peer through gossip that this node has fallen back from the direct path to the
+     * relay.
      */
-    record TellDetour(Subject peer) implements NodeEffect {}
+    record AnnounceRelayFallback(Subject peer) implements NodeEffect {}
+
+    /** Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit. */
+    record SetPathMtu(IpAddress peer, int mtu) implements NodeEffect {}
+
+    /** Forwards the result in a {@link NodeInput.ForwardingProbed} event to the path controller. */
+    record RecordForwardingProbe(IpAddress connector, boolean answered) implements NodeEffect {}
 
     /**
-     * Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit.
-     */
-    record LimitPath(IpAddress peer, int mtu) implements NodeEffect {}
-
-    /**
-     * Forwards the result in a {@link NodeInput.ForwardingProbed} event to the path controller.
-     */
-    record JudgeConnector(IpAddress connector, boolean answered) implements NodeEffect {}
-
-    /**
-     * Notifies gossip and reporting that the host has its fabric address, so they can bind their sockets to it.
+     * Notifies gossip and reporting that the host has its fabric address, so they can bind their
+     * sockets to it.
      */
     record Bind(IpAddress address) implements NodeEffect {}
 
-    /**
-     * Gives gossip and reporting the set of peers that are currently reachable.
-     */
-    record Reach(SortedSet<Subject> peers) implements NodeEffect {
-        public Reach {
+    /** Gives gossip and reporting the set of peers that are currently reachable. */
+    record SetReachablePeers(SortedSet<Subject> peers) implements NodeEffect {
+        public SetReachablePeers {
             peers = new TreeSet<>(peers);
         }
     }
 
-    /**
-     * Gives gossip on a connector the source endpoints from which its peers connect.
-     */
-    record Sight(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
-        public Sight {
+    /** Gives gossip on a connector the source endpoints from which its peers connect. */
+    record SetObservedEndpoints(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
+        public SetObservedEndpoints {
             peers = new TreeMap<>(peers);
         }
     }
 
-    /**
-     * Distributes through gossip the records that the authority on this node has published.
-     */
+    /** Distributes through gossip the records that the authority on this node has published. */
     record Publish(Collection<SignedRecord> records) implements NodeEffect {
         public Publish {
             records = List.copyOf(records);
         }
     }
 
-    /**
-     * Gives reporting the current view, which determines the nodes that may receive reports.
-     */
-    record Believe(View view) implements NodeEffect {}
+    /** Gives reporting the current view, which determines the nodes that may receive reports. */
+    record UpdateView(View view) implements NodeEffect {}
 
-    /**
-     * Adds reports for the authority to the outbox.
-     */
-    record Note(List<Report> reports) implements NodeEffect {
-        public Note {
+    /** Adds reports for the authority to the outbox. */
+    record EnqueueReports(List<Report> reports) implements NodeEffect {
+        public EnqueueReports {
             reports = List.copyOf(reports);
         }
     }
 
     /**
-     * Gives the Akka cluster manager the current view, which determines the nodes that may be members. Emitted only after the host has its fabric address.
+     * Gives the Akka cluster manager the current view, which determines the nodes that may be
+     * members. Emitted only after the host has its fabric address.
      */
-    record Join(View view) implements NodeEffect {}
+    record JoinCluster(View view) implements NodeEffect {}
 }

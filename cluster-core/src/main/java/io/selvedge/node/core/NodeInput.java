@@ -20,96 +20,88 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 
-/**
- * An event from one of the node's components that {@link NodeCore} handles.
- */
+/** An event from one of the node's components that {@link NodeCore} handles. */
 public sealed interface NodeInput {
-    /**
-     * The node has derived a new view from its records.
-     */
-    record Believed(View view) implements NodeInput {}
+    /** The node has derived a new view from its records. */
+    record ViewUpdated(View view) implements NodeInput {}
 
-    /**
-     * The set of services in the node's records has changed.
-     */
-    record Served(Services services) implements NodeInput {}
+    /** The set of services in the node's records has changed. */
+    record ServicesUpdated(Services services) implements NodeInput {}
 
     /**
      * The health or latency of a peer has changed. The map contains the probe results of all peers.
      */
-    record Probed(Map<Subject, FlapDamping.Probed> peers) implements NodeInput {
-        public Probed {
+    record PeersProbed(Map<Subject, FlapDamping.ProbeResult> peers) implements NodeInput {
+        public PeersProbed {
             peers = Map.copyOf(peers);
         }
     }
 
     /**
-     * The set of verified relayed paths has changed. A relayed path is verified once the peer has answered a probe since traffic moved to the relay.
+     * The set of verified relayed paths has changed. A relayed path is verified once the peer has
+     * answered a probe since traffic moved to the relay.
+     *
      * @param paths the {@link PeerPath#sinceMillis} of each verified path, by peer
      */
-    record RelaysProven(Map<Subject, Long> paths) implements NodeInput {
-        public RelaysProven {
+    record RelaysVerified(Map<Subject, Long> paths) implements NodeInput {
+        public RelaysVerified {
             paths = Map.copyOf(paths);
         }
     }
 
-    /**
-     * A record that the node publishes about itself has new content.
-     */
-    record Said(Payload payload) implements NodeInput {}
+    /** A record that the node publishes about itself has new content. */
+    record LocalRecordChanged(Payload payload) implements NodeInput {}
 
     /**
-     * The prefixes or routes of the host's own (underlay) network have been read and may have changed.
+     * The prefixes or routes of the host's own (underlay) network have been read and may have
+     * changed.
      */
-    record Surrounded(HostNetwork underlay) implements NodeInput {}
+    record HostNetworkChanged(HostNetwork underlay) implements NodeInput {}
+
+    /** A {@link NodeEffect.Reconcile} pass has succeeded, so the host matches the plan. */
+    record PlanApplied(Plan plan) implements NodeInput {}
 
     /**
-     * A {@link NodeEffect.Reconcile} pass has succeeded, so the host matches the plan.
+     * A {@link NodeEffect.Reconcile} pass has applied the fail-closed rules of the plan, but a
+     * later stage failed, for example an IKE daemon. The other stages are working.
      */
-    record MachineHolds(Plan plan) implements NodeInput {}
+    record PlanPartlyApplied(Plan plan) implements NodeInput {}
+
+    /** A {@link NodeEffect.Reconcile} pass has failed before the plan was applied. */
+    record ReconcileFailed() implements NodeInput {}
 
     /**
-     * A {@link NodeEffect.Reconcile} pass has applied the fail-closed rules of the plan, but a later stage failed, for example an IKE daemon. The other stages are working.
+     * The host may no longer match the applied plan, for example because another program changed
+     * the routes.
      */
-    record MachineHoldsPart(Plan plan) implements NodeInput {}
+    record DriftSuspected() implements NodeInput {}
+
+    /** The delay of the last {@link NodeEffect.ScheduleResync} has elapsed. */
+    record ResyncDue() implements NodeInput {}
 
     /**
-     * A {@link NodeEffect.Reconcile} pass has failed before the plan was applied.
+     * The path MTU to a peer has been measured, in bytes. An MTU of 0 means that the tunnel
+     * device's full MTU works.
      */
-    record MachineFailed() implements NodeInput {}
+    record PathMtuMeasured(IpAddress peer, int mtu) implements NodeInput {}
 
     /**
-     * The host may no longer match the applied plan, for example because another program changed the routes.
-     */
-    record MachineDoubted() implements NodeInput {}
-
-    /**
-     * The delay of the last {@link NodeEffect.ScheduleResync} has elapsed.
-     */
-    record LookDue() implements NodeInput {}
-
-    /**
-     * The path MTU to a peer has been measured, in bytes. An MTU of 0 means that the tunnel device's full MTU works.
-     */
-    record PathLimited(IpAddress peer, int mtu) implements NodeInput {}
-
-    /**
-     * A probe that tests whether a connector forwards traffic has completed. Used in fabrics with several connectors; the connector is identified by its fabric address.
+     * A probe that tests whether a connector forwards traffic has completed. Used in fabrics with
+     * several connectors; the connector is identified by its fabric address.
      */
     record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
 
     /**
-     * The set of addresses in {@link io.selvedge.plan.CloudPlan#connectorAddresses} that no longer answer probes has changed.
+     * The set of addresses in {@link io.selvedge.plan.CloudPlan#connectorAddresses} that no longer
+     * answer probes has changed.
      */
-    record ConnectorSilent(Set<IpAddress> addresses) implements NodeInput {
-        public ConnectorSilent {
+    record ConnectorUnresponsive(Set<IpAddress> addresses) implements NodeInput {
+        public ConnectorUnresponsive {
             addresses = Set.copyOf(addresses);
         }
     }
 
-    /**
-     * The set of connectors that respond over TCP but not over UDP has changed.
-     */
+    /** The set of connectors that respond over TCP but not over UDP has changed. */
     record UdpBlocked(Set<Subject> connectors) implements NodeInput {
         public UdpBlocked {
             connectors = Set.copyOf(connectors);
@@ -117,57 +109,45 @@ public sealed interface NodeInput {
     }
 
     /**
-     * The set of connectors whose main IKE daemon responds, but whose IKE worker for this node does not, has changed.
+     * The set of connectors whose main IKE daemon responds, but whose IKE worker for this node does
+     * not, has changed.
      */
-    record WorkersAway(Set<Subject> connectors) implements NodeInput {
-        public WorkersAway {
+    record WorkersUnreachable(Set<Subject> connectors) implements NodeInput {
+        public WorkersUnreachable {
             connectors = Set.copyOf(connectors);
         }
     }
 
-    /**
-     * The choice of uplink for the node's tunnels has changed.
-     */
-    record Steered(UplinkChoice way) implements NodeInput {}
+    /** The choice of uplink for the node's tunnels has changed. */
+    record UplinkChanged(UplinkChoice choice) implements NodeInput {}
 
-    /**
-     * The path controller has polled the paths of a plan and executed the resulting actions.
-     */
-    record PathsSeen(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
+    /** The path controller has polled the paths of a plan and executed the resulting actions. */
+    record PathsObserved(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
-    /**
-     * This node has fallen back from its direct path to a peer to the relay.
-     */
-    record Detoured(Subject peer) implements NodeInput {}
+    /** This node has fallen back from its direct path to a peer to the relay. */
+    record FellBackToRelay(Subject peer) implements NodeInput {}
 
-    /**
-     * A peer has announced that it fell back from its direct path to this node to the relay.
-     */
-    record DetourHeard(Subject peer) implements NodeInput {}
+    /** A peer has announced that it fell back from its direct path to this node to the relay. */
+    record PeerFellBackToRelay(Subject peer) implements NodeInput {}
 
-    /**
-     * The authority that runs on this node has published records.
-     */
-    record Published(Collection<SignedRecord> records) implements NodeInput {
-        public Published {
+    /** The authority that runs on this node has published records. */
+    record RecordsPublished(Collection<SignedRecord> records) implements NodeInput {
+        public RecordsPublished {
             records = List.copyOf(records);
         }
     }
 
     /**
      * Reports have been acknowledged, and the outbox has room for more.
+     *
      * @param lossless whether no report was dropped since the previous event of this type
      */
-    record ReportsDelivered(boolean whole) implements NodeInput {}
+    record ReportsDelivered(boolean lossless) implements NodeInput {}
 
-    /**
-     * The interval {@link NodeCore#REPUBLISH_INTERVAL} has elapsed.
-     */
+    /** The interval {@link NodeCore#REPUBLISH_INTERVAL} has elapsed. */
     record PublishDue() implements NodeInput {}
 
-    /**
-     * A component of the node has started or restarted, and needs the current state.
-     */
-    record PartStarted() implements NodeInput {}
+    /** A component of the node has started or restarted, and needs the current state. */
+    record ComponentStarted() implements NodeInput {}
 }

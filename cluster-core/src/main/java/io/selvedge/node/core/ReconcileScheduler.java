@@ -10,27 +10,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to reconcile the host, and with which plan. Only one pass runs at a time, and the next pass uses the latest plan, skipping intermediate ones. Failed passes are retried with exponential backoff, and an applied plan is checked for drift at a fixed interval.
+ * Decides when to reconcile the host, and with which plan. Only one pass runs at a time, and the
+ * next pass uses the latest plan, skipping intermediate ones. Failed passes are retried with
+ * exponential backoff, and an applied plan is checked for drift at a fixed interval.
  */
 final class ReconcileScheduler {
     private final Duration interval;
     private final Consumer<NodeEffect> effects;
     private Backoff backoff;
-    private @Nullable Plan wanted;
-    private @Nullable Plan held;
+    private @Nullable Plan desired;
+    private @Nullable Plan applied;
 
     /**
-     * The plan that the last pass applied completely, or null after a failure. Any difference between the host and this plan was made by another program.
+     * The plan that the last pass applied completely, or null after a failure. Any difference
+     * between the host and this plan was made by another program.
      */
-    private @Nullable Plan whole;
+    private @Nullable Plan fullyApplied;
 
-    /**
-     * The kind of the running pass, or null if no pass is running.
-     */
+    /** The kind of the running pass, or null if no pass is running. */
     private @Nullable Pass pass;
 
-    private boolean doubted;
-    private boolean due;
+    private boolean driftSuspected;
+    private boolean passQueued;
 
     ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeEffect> effects) {
         this.interval = interval;
@@ -38,81 +39,81 @@ final class ReconcileScheduler {
         this.effects = effects;
     }
 
-    @Nullable Plan wanted() {
-        return wanted;
+    @Nullable Plan desired() {
+        return desired;
     }
 
-    @Nullable Plan held() {
-        return held;
+    @Nullable Plan applied() {
+        return applied;
     }
 
-    void want(Plan plan) {
-        if (!plan.equals(wanted)) {
-            wanted = plan;
-            begin();
+    void setDesired(Plan plan) {
+        if (!plan.equals(desired)) {
+            desired = plan;
+            startPass();
         }
     }
 
-    /**
-     * Starts a drift check now, or as soon as the running pass has finished.
-     */
-    void look() {
-        doubted = true;
-        begin();
+    /** Starts a drift check now, or as soon as the running pass has finished. */
+    void resync() {
+        driftSuspected = true;
+        startPass();
     }
 
-    private void begin() {
-        var plan = wanted;
-        due = pass != null;
-        if (due || plan == null) {
+    private void startPass() {
+        var plan = desired;
+        passQueued = pass != null;
+        if (passQueued || plan == null) {
             return;
         }
         pass =
-                whole == null || !plan.asksTheSameAs(whole)
+                fullyApplied == null || !plan.hasSameResources(fullyApplied)
                         ? Pass.CHANGE
-                        : doubted ? Pass.DRIFT : Pass.REASONS;
-        doubted = false;
+                        : driftSuspected ? Pass.DRIFT : Pass.REASONS_ONLY;
+        driftSuspected = false;
         effects.accept(new NodeEffect.Reconcile(plan, pass));
     }
 
     /**
-     * Records that a pass applied the plan completely. Returns true if a different plan was applied before.
+     * Records that a pass applied the plan completely. Returns true if a different plan was applied
+     * before.
      */
-    boolean holds(Plan plan) {
-        boolean news = !plan.equals(held);
-        held = plan;
-        whole = plan;
+    boolean onApplied(Plan plan) {
+        boolean changed = !plan.equals(applied);
+        applied = plan;
+        fullyApplied = plan;
         backoff = backoff.reset();
-        ended(interval);
-        return news;
+        finishPass(interval);
+        return changed;
     }
 
     /**
-     * Records that a pass applied the plan only in part, and schedules a retry with backoff. Returns true if a different plan was applied before.
+     * Records that a pass applied the plan only in part, and schedules a retry with backoff.
+     * Returns true if a different plan was applied before.
      */
-    boolean holdsPart(Plan plan) {
-        boolean news = !plan.equals(held);
-        held = plan;
-        failed();
-        return news;
+    boolean onPartlyApplied(Plan plan) {
+        boolean changed = !plan.equals(applied);
+        applied = plan;
+        onFailed();
+        return changed;
     }
 
-    void failed() {
-        whole = null;
-        var pause = backoff.pause();
+    void onFailed() {
+        fullyApplied = null;
+        var delay = backoff.pause();
         backoff = backoff.doubled();
-        ended(pause);
+        finishPass(delay);
     }
 
-    private void ended(Duration pause) {
+    private void finishPass(Duration delay) {
         // A pass that did not inspect the host must not postpone the next drift check.
-        boolean counts = pass != Pass.REASONS || whole == null;
+        boolean inspected = pass != Pass.REASONS_ONLY || fullyApplied == null;
         pass = null;
-        if (due) {
-            begin();
+        if (passQueued) {
+            startPass();
         }
-        if (counts && (pass == null || pass == Pass.REASONS)) {
-            effects.accept(new NodeEffect.LookAfter(pause));
+        if (inspected && (pass == null || pass == Pass.REASONS_ONLY)) {
+            effects.accept(new NodeEffect.ScheduleResync(delay));
         }
     }
 }

@@ -10,74 +10,81 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Detects a connector that responds to probes but forwards no traffic, for example because of a host firewall. Probes to the pod network behind such a connector are lost, while probes through another connector succeed. Connectors are identified by fabric address. Not thread-safe.
+ * Detects a connector that responds to probes but forwards no traffic, for example because of a
+ * host firewall. Probes to the pod network behind such a connector are lost, while probes through
+ * another connector succeed. Connectors are identified by fabric address. Not thread-safe.
  */
 public final class BlackholeDetector {
     /**
-     * The number of consecutive lost probes after which a connector is faulty. This is half of one fast-probing burst, and twice the number that can be in flight while a tunnel is being established.
+     * The number of consecutive lost probes after which a connector is faulty. This is half of one
+     * fast-probing burst, and twice the number that can be in flight while a tunnel is being
+     * established.
      */
-    static final int MISSES = 12;
+    static final int FAILURE_THRESHOLD = 12;
 
     /**
-     * The number of consecutive replies that a faulty connector needs to recover, so that intermittent forwarding is not enough.
+     * The number of consecutive replies that a faulty connector needs to recover, so that
+     * intermittent forwarding is not enough.
      */
-    private static final int ANSWERS = 5;
+    private static final int RECOVERY_THRESHOLD = 5;
 
-    /**
-     * The number of lost probes attributed to each connector.
-     */
+    /** The number of lost probes attributed to each connector. */
     private final Map<IpAddress, Integer> missed = new HashMap<>();
 
     /**
-     * The current streak of each connector: positive for consecutive replies, negative for consecutive lost probes.
+     * The current streak of each connector: positive for consecutive replies, negative for
+     * consecutive lost probes.
      */
     private final Map<IpAddress, Integer> streaks = new HashMap<>();
 
     /**
-     * The connectors that have lost a probe since any connector last replied. Their further losses are ignored, because a failure that affects all connectors is on this host.
+     * The connectors that have lost a probe since any connector last replied. Their further losses
+     * are ignored, because a failure that affects all connectors is on this host.
      */
-    private final Set<IpAddress> unwitnessed = new HashSet<>();
+    private final Set<IpAddress> lostSinceAnyReply = new HashSet<>();
 
     /**
      * Records the result of a probe to the pod network behind a connector.
+     *
      * @param responsive whether the connector itself responds to probes
      */
-    public void probed(IpAddress connector, boolean answered, boolean sound) {
+    public void recordProbe(IpAddress connector, boolean answered, boolean responsive) {
         int before = streaks.getOrDefault(connector, 0);
         int streak =
                 answered
-                        ? Math.clamp(before + 1L, 1, ANSWERS)
-                        : Math.clamp(before - 1L, -MISSES, -1);
+                        ? Math.clamp(before + 1L, 1, RECOVERY_THRESHOLD)
+                        : Math.clamp(before - 1L, -FAILURE_THRESHOLD, -1);
         streaks.put(connector, streak);
         if (answered) {
-            if (streak == ANSWERS || !isAtFault(connector)) {
+            if (streak == RECOVERY_THRESHOLD || !isFaulty(connector)) {
                 missed.put(connector, 0);
             }
-            unwitnessed.clear();
-        } else if (unwitnessed.add(connector) && sound) {
+            lostSinceAnyReply.clear();
+        } else if (lostSinceAnyReply.add(connector) && responsive) {
             missed.merge(connector, 1, Integer::sum);
         }
     }
 
     /**
-     * Returns whether the connector forwards nothing while one of the other connectors does forward. The result does not depend on the state of the connector's tunnel.
+     * Returns whether the connector forwards nothing while one of the other connectors does
+     * forward. The result does not depend on the state of the connector's tunnel.
      */
     public boolean isBlocked(IpAddress connector, Collection<IpAddress> others) {
-        return isAtFault(connector) && others.stream().anyMatch(this::forwards);
+        return isFaulty(connector) && others.stream().anyMatch(this::forwards);
     }
 
-    private boolean isAtFault(IpAddress connector) {
-        return missed.getOrDefault(connector, 0) >= MISSES;
+    private boolean isFaulty(IpAddress connector) {
+        return missed.getOrDefault(connector, 0) >= FAILURE_THRESHOLD;
     }
 
     private boolean forwards(IpAddress connector) {
-        return missed.getOrDefault(connector, MISSES) < MISSES
-                && streaks.getOrDefault(connector, 0) > -MISSES;
+        return missed.getOrDefault(connector, FAILURE_THRESHOLD) < FAILURE_THRESHOLD
+                && streaks.getOrDefault(connector, 0) > -FAILURE_THRESHOLD;
     }
 
     public void retain(Collection<IpAddress> connectors) {
         missed.keySet().retainAll(connectors);
         streaks.keySet().retainAll(connectors);
-        unwitnessed.retainAll(connectors);
+        lostSinceAnyReply.retainAll(connectors);
     }
 }

@@ -7,105 +7,104 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Records which fabric addresses replied to path probes, and when. A peer is considered unresponsive only if its probes timed out while a reference peer replied several times. This avoids false alarms when the local host stalls or when one prober starts later than another. Times are milliseconds on a monotonic clock.
+ * Records which fabric addresses replied to path probes, and when. A peer is considered
+ * unresponsive only if its probes timed out while a reference peer replied several times. This
+ * avoids false alarms when the local host stalls or when one prober starts later than another.
+ * Times are milliseconds on a monotonic clock.
  */
 public final class ProbeLog {
     /**
-     * The number of replies from the reference peer, since a peer's last reply, that are required to consider the peer unresponsive.
+     * The number of replies from the reference peer, since a peer's last reply, that are required
+     * to consider the peer unresponsive.
      */
-    public static final int MISSES = 5;
+    public static final int MISS_THRESHOLD = 5;
 
     /**
-     * The number of probe timeouts since a peer's last reply that are required to consider the peer unresponsive.
+     * The number of probe timeouts since a peer's last reply that are required to consider the peer
+     * unresponsive.
      */
-    static final int IN_VAIN = 2;
+    static final int TIMEOUT_THRESHOLD = 2;
 
     /**
-     * The number of replies from the reference peer after which a peer is considered unresponsive even without timeouts. No timeout is reported if a probe cannot be sent or its prober is replaced.
+     * The number of replies from the reference peer after which a peer is considered unresponsive
+     * even without timeouts. No timeout is reported if a probe cannot be sent or its prober is
+     * replaced.
      */
-    public static final int MISSES_UNTOLD = 20;
+    public static final int MISS_THRESHOLD_NO_TIMEOUT = 20;
 
-    /**
-     * The time for which a probe reply is evidence that a path works.
-     */
+    /** The time for which a probe reply is evidence that a path works. */
     public static final long FRESH_MILLIS = 900;
 
-    private final Map<IpAddress, Answers> answers = new HashMap<>();
+    private final Map<IpAddress, Replies> answers = new HashMap<>();
 
     /**
-     * For each address and reference peer, the reference peer's reply count when the comparison started.
+     * For each address and reference peer, the reference peer's reply count when the comparison
+     * started.
      */
-    private final Map<IpAddress, Map<IpAddress, Long>> watches = new HashMap<>();
+    private final Map<IpAddress, Map<IpAddress, Long>> baselines = new HashMap<>();
 
-    /**
-     * The number of probe timeouts for each address since its last reply.
-     */
-    private final Map<IpAddress, Integer> inVain = new HashMap<>();
+    /** The number of probe timeouts for each address since its last reply. */
+    private final Map<IpAddress, Integer> timeouts = new HashMap<>();
 
-    /**
-     * The time of the last reply from an address, and the number of its replies.
-     */
-    private record Answers(long last, long count) {}
+    /** The time of the last reply from an address, and the number of its replies. */
+    private record Replies(long last, long count) {}
 
-/**
-     * Records a probe reply from the address.
-     */
+    /** Records a probe reply from the address. */
     public void answered(IpAddress address, long now) {
-        answers.put(address, new Answers(now, count(address) + 1));
-        watches.remove(address);
-        inVain.remove(address);
+        answers.put(address, new Replies(now, count(address) + 1));
+        baselines.remove(address);
+        timeouts.remove(address);
     }
 
-    /**
-     * Records that a probe to the address timed out.
-     */
+    /** Records that a probe to the address timed out. */
     public void timedOut(IpAddress address) {
-        inVain.merge(address, 1, (before, one) -> Math.min(before + one, IN_VAIN));
+        timeouts.merge(address, 1, (before, one) -> Math.min(before + one, TIMEOUT_THRESHOLD));
     }
 
     /**
-     * Discards the probe history of an address, for example because the path to the address has changed.
+     * Discards the probe history of an address, for example because the path to the address has
+     * changed.
      */
     public void forget(IpAddress address) {
         answers.remove(address);
-        watches.remove(address);
-        inVain.remove(address);
+        baselines.remove(address);
+        timeouts.remove(address);
     }
 
-    /**
-     * Returns the number of replies from the address since its history was last discarded.
-     */
+    /** Returns the number of replies from the address since its history was last discarded. */
     public long count(IpAddress address) {
         var known = answers.get(address);
         return known == null ? 0 : known.count();
     }
 
     /**
-     * Returns whether {@code address} has failed to reply while {@code reference} replied several times.
+     * Returns whether {@code address} has failed to reply while {@code reference} replied several
+     * times.
      */
-    public boolean isSilent(IpAddress address, IpAddress witness, long now) {
-        return missed(address, witness, now) >= (isAskedInVain(address) ? MISSES : MISSES_UNTOLD);
+    public boolean isUnresponsive(IpAddress address, IpAddress reference, long now) {
+        return missed(address, reference, now)
+                >= (hasTimedOut(address) ? MISS_THRESHOLD : MISS_THRESHOLD_NO_TIMEOUT);
+    }
+
+    /** Returns whether enough probes to the address have timed out since its last reply. */
+    public boolean hasTimedOut(IpAddress address) {
+        return timeouts.getOrDefault(address, 0) >= TIMEOUT_THRESHOLD;
     }
 
     /**
-     * Returns whether enough probes to the address have timed out since its last reply.
+     * Returns how often {@code reference} has replied since {@code address} last replied, or 0 if
+     * {@code reference} has not replied recently.
      */
-    public boolean isAskedInVain(IpAddress address) {
-        return inVain.getOrDefault(address, 0) >= IN_VAIN;
-    }
-
-    /**
-     * Returns how often {@code reference} has replied since {@code address} last replied, or 0 if {@code reference} has not replied recently.
-     */
-    public long missed(IpAddress address, IpAddress witness, long now) {
-        if (!answers(witness, now)) {
+    public long missed(IpAddress address, IpAddress reference, long now) {
+        if (!answers(reference, now)) {
             return 0;
         }
-        long count = count(witness);
-        long began =
-                watches.computeIfAbsent(address, _ -> new HashMap<>())
-                        .computeIfAbsent(witness, _ -> count);
-        return count - began;
+        long count = count(reference);
+        long baseline =
+                baselines
+                        .computeIfAbsent(address, _ -> new HashMap<>())
+                        .computeIfAbsent(reference, _ -> count);
+        return count - baseline;
     }
 
     /**

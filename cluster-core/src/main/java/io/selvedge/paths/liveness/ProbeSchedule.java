@@ -18,62 +18,66 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides which direct tunnels this node probes continuously, to limit probe traffic on metered links. A node probes the tunnels that it initiated and the tunnels that are not verified yet. The responder relies on the incoming probes, and sends its own only if inbound traffic stops or its packets get no response. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Decides which direct tunnels this node probes continuously, to limit probe traffic on metered
+ * links. A node probes the tunnels that it initiated and the tunnels that are not verified yet. The
+ * responder relies on the incoming probes, and sends its own only if inbound traffic stops or its
+ * packets get no response. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class ProbeSchedule {
     /**
-     * The time without inbound packets after which a tunnel is suspect. It is longer than the initiator's probe interval.
+     * The time without inbound packets after which a tunnel is suspect. It is longer than the
+     * initiator's probe interval.
      */
-    static final long STILL_MILLIS = 3_500;
+    static final long IDLE_MILLIS = 3_500;
 
     /**
-     * The number of packets sent without any inbound packet after which a tunnel is suspect. Opening a connection takes fewer packets.
+     * The number of packets sent without any inbound packet after which a tunnel is suspect.
+     * Opening a connection takes fewer packets.
      */
-    static final int UNANSWERED = 3;
+    static final int UNANSWERED_THRESHOLD = 3;
+
+    /** The time for which the responder probes a tunnel after the tunnel has become suspect. */
+    static final long SUSPECT_PROBING_MILLIS = 300_000;
 
     /**
-     * The time for which the responder probes a tunnel after the tunnel has become suspect.
+     * The minimum time before the initiator treats a tunnel as suspect again, because one-way
+     * traffic can cause false alarms.
      */
-    static final long ASKS_MILLIS = 300_000;
+    static final long COOLDOWN_MILLIS = 30_000;
 
-    /**
-     * The minimum time before the initiator treats a tunnel as suspect again, because one-way traffic can cause false alarms.
-     */
-    static final long AGAIN_MILLIS = 30_000;
-
-    private final Map<String, Flow> flows = new HashMap<>();
-    private final Map<String, Long> doubted = new HashMap<>();
+    private final Map<String, Counters> counters = new HashMap<>();
+    private final Map<String, Long> suspectSince = new HashMap<>();
     private final SortedSet<IpAddress> unanswered = new TreeSet<>();
 
     /**
      * The packet counters of a peer's tunnels at the time when the last inbound packet was seen.
      */
-    private record Flow(long in, long out, long since) {}
+    private record Counters(long in, long out, long since) {}
 
-    /**
-     * Returns the fabric addresses of the peers to probe continuously from now on.
-     */
+    /** Returns the fabric addresses of the peers to probe continuously from now on. */
     public SortedSet<IpAddress> step(
-            Plan plan, ObservedPaths observed, Set<String> carrying, long now) {
-        var asked = new TreeSet<IpAddress>();
+            Plan plan, ObservedPaths observed, Set<String> healthyPeers, long now) {
+        var probedPeers = new TreeSet<IpAddress>();
         unanswered.clear();
-        var standing = new HashSet<String>();
+        var established = new HashSet<String>();
         for (var peer : plan.peers().values()) {
             var tunnels = PeerSas.with(peer, observed);
-            if (peer.daemon() == Daemon.DIRECT && tunnels.stand()) {
-                standing.add(peer.name());
-                watch(peer, tunnels, now);
-                if (!carrying.contains(peer.name())
+            if (peer.daemon() == Daemon.DIRECT && tunnels.isEstablished()) {
+                established.add(peer.name());
+                checkTraffic(peer, tunnels, now);
+                if (!healthyPeers.contains(peer.name())
                         || initiates(peer)
-                        || now - doubted.getOrDefault(peer.name(), now - ASKS_MILLIS)
-                                < ASKS_MILLIS) {
-                    asked.add(peer.address());
+                        || now
+                                        - suspectSince.getOrDefault(
+                                                peer.name(), now - SUSPECT_PROBING_MILLIS)
+                                < SUSPECT_PROBING_MILLIS) {
+                    probedPeers.add(peer.address());
                 }
             }
         }
-        flows.keySet().retainAll(standing);
-        doubted.keySet().retainAll(standing);
-        return Collections.unmodifiableSortedSet(asked);
+        counters.keySet().retainAll(established);
+        suspectSince.keySet().retainAll(established);
+        return Collections.unmodifiableSortedSet(probedPeers);
     }
 
     private static boolean initiates(PeerPlan peer) {
@@ -88,20 +92,23 @@ public final class ProbeSchedule {
         return unanswered;
     }
 
-    private void watch(PeerPlan with, PeerSas tunnels, long now) {
-        var peer = with.name();
+    private void checkTraffic(PeerPlan peerPlan, PeerSas tunnels, long now) {
+        var peer = peerPlan.name();
         long in = tunnels.packets(IkeSa.Child::packetsIn);
         long out = tunnels.packets(IkeSa.Child::packetsOut);
-        var flow = flows.get(peer);
-        if (flow == null || flow.in() != in || out < flow.out()) {
-            flows.put(peer, new Flow(in, out, now));
-        } else if (now - flow.since() >= STILL_MILLIS || out - flow.out() >= UNANSWERED) {
-            if (doubted.putIfAbsent(peer, now) == null) {
-                unanswered.add(with.address());
+        var last = counters.get(peer);
+        if (last == null || last.in() != in || out < last.out()) {
+            counters.put(peer, new Counters(in, out, now));
+        } else if (now - last.since() >= IDLE_MILLIS || out - last.out() >= UNANSWERED_THRESHOLD) {
+            if (suspectSince.putIfAbsent(peer, now) == null) {
+                unanswered.add(peerPlan.address());
             }
         }
-        doubted.computeIfPresent(
+        suspectSince.computeIfPresent(
                 peer,
-                (_, at) -> now - at < (initiates(with) ? AGAIN_MILLIS : ASKS_MILLIS) ? at : null);
+                (_, at) ->
+                        now - at < (initiates(peerPlan) ? COOLDOWN_MILLIS : SUSPECT_PROBING_MILLIS)
+                                ? at
+                                : null);
     }
 }

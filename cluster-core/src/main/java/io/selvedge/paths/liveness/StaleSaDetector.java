@@ -3,7 +3,7 @@
 package io.selvedge.paths.liveness;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
@@ -19,143 +19,146 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Detects IKE SAs that the peer has lost, without waiting for dead peer detection. If a tunnel is unresponsive while the peer's IKE daemon replies to IKE probes, the daemon no longer has the SA. The same test applies to an SA that is stuck connecting. If the daemon does not reply either, the network is assumed to be down and the SA is left alone. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Detects IKE SAs that the peer has lost, without waiting for dead peer detection. If a tunnel is
+ * unresponsive while the peer's IKE daemon replies to IKE probes, the daemon no longer has the SA.
+ * The same test applies to an SA that is stuck connecting. If the daemon does not reply either, the
+ * network is assumed to be down and the SA is left alone. Not thread-safe. Times are milliseconds
+ * on a monotonic clock.
  */
 public final class StaleSaDetector {
     /**
-     * The number of packets sent since the last inbound packet that is required to consider a tunnel unresponsive.
+     * The number of packets sent since the last inbound packet that is required to consider a
+     * tunnel unresponsive.
      */
-    static final int UNANSWERED = 2;
+    static final int UNANSWERED_THRESHOLD = 2;
 
-    static final long SILENT_MILLIS = 2_000;
+    static final long IDLE_MILLIS = 2_000;
 
     /**
-     * The number of unanswered packets that must be sent after the first IKE probe reply before an SA is considered stale. {@link #REQUIRED_REPLIES} IKE probe replies are also required.
+     * The number of unanswered packets that must be sent after the first IKE probe reply before an
+     * SA is considered stale. {@link #REQUIRED_REPLIES} IKE probe replies are also required.
      */
-    static final int UNANSWERED_BESIDE_KNOCKS = 4;
+    static final int UNANSWERED_WHILE_PROBING = 4;
 
-    static final int KNOCKS = 3;
+    static final int REQUIRED_REPLIES = 3;
 
     /**
-     * The number of IKE probe replies required before a connecting SA is considered stale. It allows for the daemon's own retransmission, which comes within two seconds.
+     * The number of IKE probe replies required before a connecting SA is considered stale. It
+     * allows for the daemon's own retransmission, which comes within two seconds.
      */
-    static final int KNOCKS_WHILE_CONNECTING = 8;
+    static final int REQUIRED_REPLIES_CONNECTING = 8;
 
     /**
-     * The time that a connector with IKE workers may need, when overloaded, to install the route for a new SA. Until then its replies leave through a different daemon.
+     * The time that a connector with IKE workers may need, when overloaded, to install the route
+     * for a new SA. Until then its replies leave through a different daemon.
      */
-    public static final Duration UNROUTED = Duration.ofSeconds(12);
+    public static final Duration WORKER_ROUTE_DELAY = Duration.ofSeconds(12);
 
-    private final Map<Tunnel, Watch> watches = new HashMap<>();
-    private final Map<IkeProbe, Long> answers = new HashMap<>();
-    private final SortedSet<IkeProbe> knocks = new TreeSet<>();
-    private final SortedSet<IpAddress> silent = new TreeSet<>();
-    private final Set<Tunnel> dead = new HashSet<>();
+    private final Map<SaKey, Snapshot> snapshots = new HashMap<>();
+    private final Map<IkeEndpoint, Long> answers = new HashMap<>();
+    private final SortedSet<IkeEndpoint> ikeProbeTargets = new TreeSet<>();
+    private final SortedSet<IpAddress> unresponsive = new TreeSet<>();
+    private final Set<SaKey> stale = new HashSet<>();
 
-    /**
-     * Identifies a local IKE SA across both IKE daemons.
-     */
-    public record Tunnel(Daemon daemon, long id) {}
+    /** Identifies a local IKE SA across both IKE daemons. */
+    public record SaKey(Daemon daemon, long id) {}
 
     /**
      * The packet counters of a tunnel at the time when the last inbound packet was seen.
-     * @param firstReplyCount the IKE probe reply count when the first reply after that packet was seen
+     *
+     * @param firstReplyCount the IKE probe reply count when the first reply after that packet was
+     *     seen
      * @param outAtFirstReply the outbound packet count at that first reply
      */
-    private record Watch(long in, long out, long since, long answered, long outThen) {
+    private record Snapshot(
+            long in, long out, long since, long firstReplyCount, long outAtFirstReply) {
         private static final long NEVER = -1;
     }
 
-    /**
-     * Records a reply to an IKE probe.
-     */
-    public void answered(IkeProbe knock) {
-        answers.merge(knock, 1L, Long::sum);
+    /** Records a reply to an IKE probe. */
+    public void answered(IkeEndpoint endpoint) {
+        answers.merge(endpoint, 1L, Long::sum);
     }
 
-    /**
-     * Checks all IKE SAs of the connections that this node initiates.
-     */
+    /** Checks all IKE SAs of the connections that this node initiates. */
     public void step(Plan plan, ObservedPaths observed, long now) {
-        var seen = new HashSet<Tunnel>();
-        knocks.clear();
-        silent.clear();
-        dead.clear();
+        var seen = new HashSet<SaKey>();
+        ikeProbeTargets.clear();
+        unresponsive.clear();
+        stale.clear();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (connection != null && connection.initiator()) {
-                for (var own : IkeSas.of(connection.name(), observed.with(peer))) {
-                    if (IkeSas.carries(own) || IkeSas.isConnecting(own)) {
-                        var tunnel = new Tunnel(peer.daemon(), own.id());
-                        seen.add(tunnel);
-                        look(peer, tunnel, own, now);
+                for (var sa : IkeSas.of(connection.name(), observed.with(peer))) {
+                    if (IkeSas.isUsable(sa) || IkeSas.isConnecting(sa)) {
+                        var key = new SaKey(peer.daemon(), sa.id());
+                        seen.add(key);
+                        check(peer, key, sa, now);
                     }
                 }
             }
         }
-        watches.keySet().retainAll(seen);
-        answers.keySet().retainAll(knocks);
+        snapshots.keySet().retainAll(seen);
+        answers.keySet().retainAll(ikeProbeTargets);
     }
 
-    private void look(PeerPlan peer, Tunnel tunnel, IkeSa own, long now) {
-        long in = IkeSas.packetsIn(own);
-        long out = own.packetsOut();
-        var watch = watches.get(tunnel);
-        if (watch == null || watch.in() != in || out < watch.out()) {
-            watches.put(tunnel, new Watch(in, out, now, Watch.NEVER, 0));
+    private void check(PeerPlan peer, SaKey key, IkeSa sa, long now) {
+        long in = IkeSas.packetsIn(sa);
+        long out = sa.packetsOut();
+        var snapshot = snapshots.get(key);
+        if (snapshot == null || snapshot.in() != in || out < snapshot.out()) {
+            snapshots.put(key, new Snapshot(in, out, now, Snapshot.NEVER, 0));
             return;
         }
-        boolean connecting = IkeSas.isConnecting(own);
-        boolean asked = connecting || out - watch.out() >= UNANSWERED;
-        if (!asked || now - watch.since() < SILENT_MILLIS) {
+        boolean connecting = IkeSas.isConnecting(sa);
+        boolean expectsReply = connecting || out - snapshot.out() >= UNANSWERED_THRESHOLD;
+        if (!expectsReply || now - snapshot.since() < IDLE_MILLIS) {
             return;
         }
-        var knock = IkeProbe.at(own);
+        var endpoint = IkeEndpoint.at(sa);
         if (!connecting) {
-            silent.add(peer.address());
+            unresponsive.add(peer.address());
         }
-        if (peer.detours().punch() != null) {
+        if (peer.alternates().punch() != null) {
             return; // The peer's NAT would drop the IKE probe.
         }
-        knocks.add(knock);
-        long answered = answers.getOrDefault(knock, 0L);
-        if (watch.answered() == Watch.NEVER) {
-            if (answered > 0) {
-                watches.put(tunnel, new Watch(in, watch.out(), watch.since(), answered, out));
+        ikeProbeTargets.add(endpoint);
+        long replies = answers.getOrDefault(endpoint, 0L);
+        if (snapshot.firstReplyCount() == Snapshot.NEVER) {
+            if (replies > 0) {
+                snapshots.put(
+                        key, new Snapshot(in, snapshot.out(), snapshot.since(), replies, out));
             }
-        } else if (answered - watch.answered() + 1
-                        >= (connecting ? KNOCKS_WHILE_CONNECTING : KNOCKS)
-                && (connecting || out - watch.outThen() >= UNANSWERED_BESIDE_KNOCKS)
-                && !awaitsItsRoute(peer, own)) {
-            dead.add(tunnel);
+        } else if (replies - snapshot.firstReplyCount() + 1
+                        >= (connecting ? REQUIRED_REPLIES_CONNECTING : REQUIRED_REPLIES)
+                && (connecting || out - snapshot.outAtFirstReply() >= UNANSWERED_WHILE_PROBING)
+                && !awaitsItsRoute(peer, sa)) {
+            stale.add(key);
         }
     }
 
-    private static boolean awaitsItsRoute(PeerPlan peer, IkeSa own) {
-        return peer.detours().assigned() != null
-                && IkeSas.carries(own)
-                && IkeSas.packetsIn(own) == 0
-                && own.age().compareTo(UNROUTED) < 0;
+    private static boolean awaitsItsRoute(PeerPlan peer, IkeSa sa) {
+        return peer.alternates().assigned() != null
+                && IkeSas.isUsable(sa)
+                && IkeSas.packetsIn(sa) == 0
+                && sa.age().compareTo(WORKER_ROUTE_DELAY) < 0;
+    }
+
+    /** Returns the endpoints to which IKE probes should be sent now. */
+    public SortedSet<IkeEndpoint> ikeProbeTargets() {
+        return new TreeSet<>(ikeProbeTargets);
     }
 
     /**
-     * Returns the endpoints to which IKE probes should be sent now.
+     * Returns the fabric addresses of peers to which packets are sent but from which no packets
+     * arrive.
      */
-    public SortedSet<IkeProbe> knocks() {
-        return new TreeSet<>(knocks);
+    public SortedSet<IpAddress> unresponsivePeers() {
+        return new TreeSet<>(unresponsive);
     }
 
-    /**
-     * Returns the fabric addresses of peers to which packets are sent but from which no packets arrive.
-     */
-    public SortedSet<IpAddress> peers() {
-        return new TreeSet<>(silent);
-    }
-
-    /**
-     * Returns whether the peer's IKE daemon is reachable but no longer has the IKE SA.
-     */
-    public boolean isDead(Daemon daemon, IkeSa association) {
-        return dead.contains(new Tunnel(daemon, association.id()));
+    /** Returns whether the peer's IKE daemon is reachable but no longer has the IKE SA. */
+    public boolean isStale(Daemon daemon, IkeSa sa) {
+        return stale.contains(new SaKey(daemon, sa.id()));
     }
 }

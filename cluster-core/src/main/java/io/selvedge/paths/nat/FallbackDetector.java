@@ -4,7 +4,7 @@ package io.selvedge.paths.nat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashMap;
@@ -33,13 +33,13 @@ public abstract class FallbackDetector {
     private static final long MAX_GAP_MILLIS = 2_500;
 
     /** The endpoints to probe until the next step. */
-    final SortedSet<IkeProbe> targets = new TreeSet<>();
+    final SortedSet<IkeEndpoint> targets = new TreeSet<>();
 
     /** The time at which each connector's tunnel became suspect. */
     final Map<Subject, Long> suspectSince = new HashMap<>();
 
     private final Set<Subject> suspects = new HashSet<>();
-    private final Map<IkeProbe, Series> replies = new HashMap<>();
+    private final Map<IkeEndpoint, Series> replies = new HashMap<>();
 
     private record Series(int count, long firstAt, long lastAt) {}
 
@@ -75,12 +75,12 @@ public abstract class FallbackDetector {
     }
 
     /** Returns the endpoints to probe until the next step. */
-    public SortedSet<IkeProbe> targets() {
+    public SortedSet<IkeEndpoint> targets() {
         return targets;
     }
 
     /** Records a reply to an IKE probe, unless the endpoint is not one of the targets. */
-    public void recordReply(IkeProbe target, long now) {
+    public void recordReply(IkeEndpoint target, long now) {
         if (targets.contains(target)) {
             var series = currentSeries(target, now);
             replies.put(
@@ -98,19 +98,19 @@ public abstract class FallbackDetector {
     }
 
     /** Returns whether the endpoint has replied recently. */
-    boolean isResponsive(IkeProbe target, long now) {
+    boolean isResponsive(IkeEndpoint target, long now) {
         return currentSeries(target, now) != null;
     }
 
     /** Returns whether the endpoint has sent enough replies, over at least {@code spanMillis}. */
-    boolean isConfirmed(IkeProbe target, long spanMillis, long now) {
+    boolean isConfirmed(IkeEndpoint target, long spanMillis, long now) {
         var series = currentSeries(target, now);
         return series != null
                 && series.count() >= REQUIRED_REPLIES
                 && series.lastAt() - series.firstAt() >= spanMillis;
     }
 
-    private @Nullable Series currentSeries(IkeProbe target, long now) {
+    private @Nullable Series currentSeries(IkeEndpoint target, long now) {
         var series = replies.get(target);
         return series == null || now - series.lastAt() > MAX_GAP_MILLIS ? null : series;
     }

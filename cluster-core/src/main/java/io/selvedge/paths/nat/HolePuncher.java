@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
@@ -19,89 +19,101 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Establishes tunnels between two nodes that are both behind NAT, using UDP hole punching. The responder sends datagrams to the initiator's NAT mapping, which opens the responder's own NAT. Some NAT types make this impossible, so the initiator backs off exponentially until a mapping changes or the relay fails. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Establishes tunnels between two nodes that are both behind NAT, using UDP hole punching. The
+ * responder sends datagrams to the initiator's NAT mapping, which opens the responder's own NAT.
+ * Some NAT types make this impossible, so the initiator backs off exponentially until a mapping
+ * changes or the relay fails. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class HolePuncher {
     /**
-     * The duration of one hole punching attempt, during which the responder sends about one datagram per second.
+     * The duration of one hole punching attempt, during which the responder sends about one
+     * datagram per second.
      */
-    public static final long TRY_MILLIS = 10_000;
+    public static final long ATTEMPT_MILLIS = 10_000;
 
-    static final long REST_MIN_MILLIS = 15_000;
-    private static final long REST_MAX_MILLIS = 1_800_000;
-    private static final int REST_GROWS = 8;
+    static final long BACKOFF_MIN_MILLIS = 15_000;
+    private static final long BACKOFF_MAX_MILLIS = 1_800_000;
+    private static final int BACKOFF_FACTOR = 8;
 
     /**
-     * The interval at which the responder sends datagrams after an attempt, only to keep its NAT mapping open.
+     * The interval at which the responder sends datagrams after an attempt, only to keep its NAT
+     * mapping open.
      */
-    static final long KEEP_MILLIS = 15_000;
+    static final long KEEPALIVE_MILLIS = 15_000;
 
-    private static final long EAGER_MILLIS = 900;
+    private static final long PUNCH_INTERVAL_MILLIS = 900;
 
-    private final Map<String, Hole> holes = new HashMap<>();
+    private final Map<String, Attempt> attempts = new HashMap<>();
     private boolean settled = true;
 
     /**
      * The state of hole punching with one peer.
+     *
      * @param since the start time of the current attempt, or of the next attempt during backoff
      * @param backoff the duration of the last backoff; zero before the first backoff
      * @param due the time at which the responder sends its next datagram
      */
-    private record Hole(AlternatePaths.Punch punch, long since, long rest, long due) {}
+    private record Attempt(AlternatePaths.Punch punch, long since, long backoff, long due) {}
 
     /**
-     * Advances all hole punching attempts and returns the endpoints to which a datagram must be sent now.
+     * Advances all hole punching attempts and returns the endpoints to which a datagram must be
+     * sent now.
      */
-    public SortedSet<IkeProbe> step(
+    public SortedSet<IkeEndpoint> step(
             Plan plan,
             ObservedPaths observed,
             boolean relayed,
             long now,
             List<PathAction> actions) {
-        var punches = new TreeSet<IkeProbe>();
-        var open = new HashSet<String>();
+        var punches = new TreeSet<IkeEndpoint>();
+        var activePeers = new HashSet<String>();
         settled = true;
         for (var peer : plan.peers().values()) {
-            var punch = peer.detours().punch();
+            var punch = peer.alternates().punch();
             var connection = peer.connection();
             if (punch == null || connection == null) {
                 continue;
             }
-            var known = holes.get(peer.name());
+            var known = attempts.get(peer.name());
             boolean isNew = known == null || !known.punch().equals(punch);
-            var hole = known == null || isNew ? new Hole(punch, now, 0, now) : known;
-            boolean stands = !PeerSas.with(peer, observed).own().isEmpty();
+            var attempt = known == null || isNew ? new Attempt(punch, now, 0, now) : known;
+            boolean established = !PeerSas.with(peer, observed).planned().isEmpty();
             if (connection.initiator()) {
-                hole =
-                        stands || !relayed
-                                ? new Hole(punch, now, 0, now)
-                                : tried(peer, hole, observed, now, actions);
-            } else if (stands && !isNew) {
-                hole = new Hole(punch, now, 0, now);
-            } else if (now >= hole.due()) {
-                punches.add(new IkeProbe(punch.there().address(), punch.there().port()));
-                hole =
-                        new Hole(
+                attempt =
+                        established || !relayed
+                                ? new Attempt(punch, now, 0, now)
+                                : backOffIfExpired(peer, attempt, observed, now, actions);
+            } else if (established && !isNew) {
+                attempt = new Attempt(punch, now, 0, now);
+            } else if (now >= attempt.due()) {
+                punches.add(new IkeEndpoint(punch.remote().address(), punch.remote().port()));
+                attempt =
+                        new Attempt(
                                 punch,
-                                hole.since(),
+                                attempt.since(),
                                 0,
                                 now
-                                        + (now - hole.since() < TRY_MILLIS
-                                                ? EAGER_MILLIS
-                                                : KEEP_MILLIS));
+                                        + (now - attempt.since() < ATTEMPT_MILLIS
+                                                ? PUNCH_INTERVAL_MILLIS
+                                                : KEEPALIVE_MILLIS));
             }
-            settled &= stands || now < hole.since() || now - hole.since() >= TRY_MILLIS;
-            holes.put(peer.name(), hole);
-            open.add(peer.name());
+            settled &=
+                    established || now < attempt.since() || now - attempt.since() >= ATTEMPT_MILLIS;
+            attempts.put(peer.name(), attempt);
+            activePeers.add(peer.name());
         }
-        holes.keySet().retainAll(open);
+        attempts.keySet().retainAll(activePeers);
         return punches;
     }
 
-    private static Hole tried(
-            PeerPlan peer, Hole hole, ObservedPaths observed, long now, List<PathAction> actions) {
-        if (now - hole.since() < TRY_MILLIS) {
-            return hole;
+    private static Attempt backOffIfExpired(
+            PeerPlan peer,
+            Attempt attempt,
+            ObservedPaths observed,
+            long now,
+            List<PathAction> actions) {
+        if (now - attempt.since() < ATTEMPT_MILLIS) {
+            return attempt;
         }
         observed.with(peer).stream()
                 .filter(IkeSas::isConnecting)
@@ -110,17 +122,21 @@ public final class HolePuncher {
                                 SaReconciler.terminate(
                                         peer.daemon(),
                                         each,
-                                        "UDP hole punching failed; traffic continues to use" + " the relay")));
-        long rest = Math.clamp(REST_GROWS * hole.rest(), REST_MIN_MILLIS, REST_MAX_MILLIS);
-        return new Hole(hole.punch(), now + rest, rest, now);
+                                        "UDP hole punching failed; traffic continues to use"
+                                                + " the relay")));
+        long backoff =
+                Math.clamp(
+                        BACKOFF_FACTOR * attempt.backoff(), BACKOFF_MIN_MILLIS, BACKOFF_MAX_MILLIS);
+        return new Attempt(attempt.punch(), now + backoff, backoff, now);
     }
 
     /**
-     * Returns whether initiating a tunnel to the peer is suspended by backoff after a failed attempt.
+     * Returns whether initiating a tunnel to the peer is suspended by backoff after a failed
+     * attempt.
      */
-    public boolean rests(PeerPlan peer, long now) {
-        var hole = holes.get(peer.name());
-        return hole != null && now < hole.since();
+    public boolean backingOff(PeerPlan peer, long now) {
+        var attempt = attempts.get(peer.name());
+        return attempt != null && now < attempt.since();
     }
 
     public boolean isSettled() {

@@ -23,80 +23,82 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers the NAT mapping of the port used for direct tunnels, by sending STUN requests to public nodes to which a tunnel is established. The requests also keep the mapping alive. Only a node that has a peer behind another NAT sends requests. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Discovers the NAT mapping of the port used for direct tunnels, by sending STUN requests to public
+ * nodes to which a tunnel is established. The requests also keep the mapping alive. Only a node
+ * that has a peer behind another NAT sends requests. Not thread-safe. Times are milliseconds on a
+ * monotonic clock.
  */
 public final class NatDiscovery {
     /**
-     * The delay before the first STUN request, which is long enough to learn that a peer has a public address and needs no NAT traversal.
+     * The delay before the first STUN request, which is long enough to learn that a peer has a
+     * public address and needs no NAT traversal.
      */
-    public static final long NEEDED_MILLIS = 3_000;
+    public static final long INITIAL_DELAY_MILLIS = 3_000;
 
     /**
      * The interval between STUN requests, which is shorter than the idle timeout of NAT mappings.
      */
-    public static final long AGAIN_MILLIS = 20_000;
+    public static final long REFRESH_MILLIS = 20_000;
 
-    private static final long ANSWER_MILLIS = 900;
-
-    /**
-     * The number of consecutive unanswered STUN requests that are sent without waiting for the refresh interval.
-     */
-    private static final int EAGER = 4;
+    private static final long TIMEOUT_MILLIS = 900;
 
     /**
-     * The number of STUN servers to query. Two servers reveal whether the mapped port depends on the destination.
+     * The number of consecutive unanswered STUN requests that are sent without waiting for the
+     * refresh interval.
      */
-    private static final int REFLECTORS = 2;
+    private static final int FAST_ATTEMPTS = 4;
+
+    /**
+     * The number of STUN servers to query. Two servers reveal whether the mapped port depends on
+     * the destination.
+     */
+    private static final int MAX_STUN_SERVERS = 2;
 
     private final Map<IpAddress, StunResult> answers = new TreeMap<>();
-    private Set<IpAddress> asked = Set.of();
+    private Set<IpAddress> queried = Set.of();
     private boolean needed;
     private long due;
-    private long askedAt;
+    private long queriedAt;
     private int unanswered;
     private @Nullable NatMapping mapping;
 
-    /**
-     * Records a STUN response and returns whether it was the last outstanding response.
-     */
-    public boolean reflected(StunResult seen) {
-        return asked.contains(seen.reflector())
-                && answers.put(seen.reflector(), seen) == null
-                && answers.size() == asked.size();
+    /** Records a STUN response and returns whether it was the last outstanding response. */
+    public boolean onStunResult(StunResult result) {
+        return queried.contains(result.server())
+                && answers.put(result.server(), result) == null
+                && answers.size() == queried.size();
     }
 
-    /**
-     * Advances NAT discovery and returns the STUN servers to query now.
-     */
+    /** Advances NAT discovery and returns the STUN servers to query now. */
     public SortedSet<IpAddress> step(
-            Plan plan, ObservedPaths observed, Set<IpAddress> silent, long now) {
+            Plan plan, ObservedPaths observed, Set<IpAddress> unresponsive, long now) {
         boolean needs =
                 plan.peers().values().stream()
                         .anyMatch(peer ->
                                 peer.kind() == PeerPlan.Kind.COMMUNITY
                                         && (peer.connection() == null
-                                                || peer.detours().punch() != null));
+                                                || peer.alternates().punch() != null));
         if (needs && !needed) {
-            due = now + NEEDED_MILLIS;
+            due = now + INITIAL_DELAY_MILLIS;
             unanswered = 0;
         }
         needed = needs;
-        if (!asked.isEmpty()
-                && (answers.size() == asked.size() || now - askedAt >= ANSWER_MILLIS)) {
-            conclude(now);
+        if (!queried.isEmpty()
+                && (answers.size() == queried.size() || now - queriedAt >= TIMEOUT_MILLIS)) {
+            finishRound(now);
         }
-        if (!needed || now < due || !asked.isEmpty()) {
+        if (!needed || now < due || !queried.isEmpty()) {
             return new TreeSet<>();
         }
-        var reflectors = reflectors(plan, observed, silent);
-        asked = reflectors;
-        askedAt = now;
-        return reflectors;
+        var stunServers = stunServers(plan, observed, unresponsive);
+        queried = stunServers;
+        queriedAt = now;
+        return stunServers;
     }
 
-    private void conclude(long now) {
+    private void finishRound(long now) {
         unanswered = answers.isEmpty() ? unanswered + 1 : 0;
-        due = answers.isEmpty() && unanswered < EAGER ? now : now + AGAIN_MILLIS;
+        due = answers.isEmpty() && unanswered < FAST_ATTEMPTS ? now : now + REFRESH_MILLIS;
         var known = mapping;
         if (!answers.isEmpty()) {
             var first = answers.values().iterator().next();
@@ -115,59 +117,56 @@ public final class NatDiscovery {
                             : new NatMapping(first.address(), first.port(), varies);
         }
         answers.clear();
-        asked = Set.of();
+        queried = Set.of();
     }
 
-    private static SortedSet<IpAddress> reflectors(
-            Plan plan, ObservedPaths observed, Set<IpAddress> silent) {
+    private static SortedSet<IpAddress> stunServers(
+            Plan plan, ObservedPaths observed, Set<IpAddress> unresponsive) {
         return plan.peers().values().stream()
-                .filter(peer -> isReflected(peer) && !silent.contains(peer.address()))
+                .filter(peer -> hasPublicResponder(peer) && !unresponsive.contains(peer.address()))
                 .sorted(Comparator.comparing(PeerPlan::daemon))
                 .flatMap(peer ->
-                        PeerSas.with(peer, observed).own().stream()
+                        PeerSas.with(peer, observed).planned().stream()
                                 .filter(_ -> Objects.requireNonNull(peer.connection()).initiator()))
                 .map(IkeSa::remoteAddress)
-                .filter(address -> !address.isV6() && address.isOfUseToOthers())
+                .filter(address -> !address.isV6() && address.isRoutable())
                 .distinct()
-                .limit(REFLECTORS)
+                .limit(MAX_STUN_SERVERS)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /**
-     * Returns the peers that may send STUN requests to this node, as a map from each peer's source address to the local address that serves it.
+     * Returns the peers that may send STUN requests to this node, as a map from each peer's source
+     * address to the local address that serves it.
      */
-    public static Map<IpAddress, IpAddress> askers(Plan plan, ObservedPaths observed) {
-        var askers = new HashMap<IpAddress, IpAddress>();
+    public static Map<IpAddress, IpAddress> stunClients(Plan plan, ObservedPaths observed) {
+        var stunClients = new HashMap<IpAddress, IpAddress>();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
-            if (connection != null && !connection.initiator() && isReflected(peer)) {
+            if (connection != null && !connection.initiator() && hasPublicResponder(peer)) {
                 for (var each : observed.with(peer)) {
-                    if (IkeSas.carries(each)
+                    if (IkeSas.isUsable(each)
                             && !each.remoteAddress().isV6()
-                            && each.remoteAddress().isOfUseToOthers()) {
-                        askers.put(each.remoteAddress(), each.localAddress());
+                            && each.remoteAddress().isRoutable()) {
+                        stunClients.put(each.remoteAddress(), each.localAddress());
                     }
                 }
             }
         }
-        return askers;
+        return stunClients;
     }
 
-    /**
-     * Returns whether the responder of the tunnel to this peer has a public address.
-     */
-    private static boolean isReflected(PeerPlan peer) {
-        return peer.via() == PeerPlan.Via.DIRECT && peer.detours().punch() == null;
+    /** Returns whether the responder of the tunnel to this peer has a public address. */
+    private static boolean hasPublicResponder(PeerPlan peer) {
+        return peer.via() == PeerPlan.Via.DIRECT && peer.alternates().punch() == null;
     }
 
-    /**
-     * Returns this node's NAT mapping, or null if it is not known yet.
-     */
+    /** Returns this node's NAT mapping, or null if it is not known yet. */
     public @Nullable NatMapping mapping() {
         return mapping;
     }
 
     public boolean isSettled() {
-        return asked.isEmpty() && (!needed || mapping != null || unanswered >= EAGER);
+        return queried.isEmpty() && (!needed || mapping != null || unanswered >= FAST_ATTEMPTS);
     }
 }

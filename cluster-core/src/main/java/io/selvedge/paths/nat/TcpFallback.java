@@ -4,11 +4,11 @@ package io.selvedge.paths.nat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerSas;
-import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.TcpFallbackPlan;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,24 +17,28 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Detects connectors that are reachable over TCP but not over UDP, and detects when UDP works again. While a connector is unresponsive, its IKE daemon is probed over both transports. If neither transport responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Detects connectors that are reachable over TCP but not over UDP, and detects when UDP works
+ * again. While a connector is unresponsive, its IKE daemon is probed over both transports. If
+ * neither transport responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds
+ * on a monotonic clock.
  */
 public final class TcpFallback extends FallbackDetector {
     /**
-     * The minimum time that a series of replies must span. Probes that were queued in a TCP connection during an outage are all answered at once.
+     * The minimum time that a series of replies must span. Probes that were queued in a TCP
+     * connection during an outage are all answered at once.
      */
-    private static final long SPAN_MILLIS = 1_900;
+    private static final long MIN_SPAN_MILLIS = 1_900;
 
-    private static final long TURN_MILLIS = 8_000;
+    private static final long ROTATION_MILLIS = 8_000;
 
-    private final Map<Subject, Long> turns = new HashMap<>();
+    private final Map<Subject, Long> addressIndexes = new HashMap<>();
     private final Map<Subject, Integer> ports = new HashMap<>();
-    private final Map<IkeProbe, IkeProbe> doors = new HashMap<>();
+    private final Map<IkeEndpoint, IkeEndpoint> tcpForwards = new HashMap<>();
     private final Set<IpAddress> uplinks = new HashSet<>();
 
     @Override
     void startStep() {
-        doors.clear();
+        tcpForwards.clear();
         uplinks.clear();
         ports.keySet().retainAll(suspectSince.keySet());
     }
@@ -43,25 +47,27 @@ public final class TcpFallback extends FallbackDetector {
     boolean needsFallback(
             PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now) {
         var connection = peer.overUdp();
-        if (peer.detours().tcpPort() == 0
+        if (peer.alternates().tcpPort() == 0
                 || connection == null
                 || connection.remoteAddresses().isEmpty()) {
             return false;
         }
         var address = address(peer, connection.remoteAddresses(), now);
         var udp =
-                connection.remotePorts().stream().map(port -> new IkeProbe(address, port)).toList();
-        var tcp = new IkeProbe(OverTcp.door(peer), OverTcp.PORT);
-        doors.put(tcp, new IkeProbe(address, peer.detours().tcpPort()));
+                connection.remotePorts().stream()
+                        .map(port -> new IkeEndpoint(address, port))
+                        .toList();
+        var tcp = new IkeEndpoint(TcpFallbackPlan.loopbackAddress(peer), TcpFallbackPlan.PORT);
+        tcpForwards.put(tcp, new IkeEndpoint(address, peer.alternates().tcpPort()));
         if (connection.localAddress() != null) {
             uplinks.add(connection.localAddress());
         }
-        if (peer.detours().overUdp() != null) {
+        if (peer.alternates().overUdp() != null) {
             targets.addAll(udp);
-            return udp.stream().anyMatch(each -> !isConfirmed(each, SPAN_MILLIS, now));
+            return udp.stream().anyMatch(each -> !isConfirmed(each, MIN_SPAN_MILLIS, now));
         }
         if (!unresponsive.contains(peer.address())
-                && !PeerSas.with(peer, observed).own().isEmpty()) {
+                && !PeerSas.with(peer, observed).planned().isEmpty()) {
             return false;
         }
         int remotePort = connection.remotePort();
@@ -73,32 +79,39 @@ public final class TcpFallback extends FallbackDetector {
         }
         targets.addAll(udp);
         targets.add(tcp);
-        return isConfirmed(tcp, SPAN_MILLIS, now)
+        return isConfirmed(tcp, MIN_SPAN_MILLIS, now)
                 && udp.stream().anyMatch(each -> !isResponsive(each, now));
     }
 
     /**
-     * Returns the connector address to probe. Rotates through the connector's addresses while it does not respond, and otherwise stays with the last address.
+     * Returns the connector address to probe. Rotates through the connector's addresses while it
+     * does not respond, and otherwise stays with the last address.
      */
     private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
         var since = suspectSince.get(peer.peer());
-        if (since != null && !isResponsive(new IkeProbe(OverTcp.door(peer), OverTcp.PORT), now)) {
-            turns.put(peer.peer(), (now - since) / TURN_MILLIS);
+        if (since != null
+                && !isResponsive(
+                        new IkeEndpoint(
+                                TcpFallbackPlan.loopbackAddress(peer), TcpFallbackPlan.PORT),
+                        now)) {
+            addressIndexes.put(peer.peer(), (now - since) / ROTATION_MILLIS);
         }
-        return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
+        return all.get(Math.floorMod(addressIndexes.getOrDefault(peer.peer(), 0L), all.size()));
     }
 
     /**
-     * Returns the local addresses from which the TCP connections of {@link #tcpForwards} must originate.
+     * Returns the local addresses from which the TCP connections of {@link #tcpForwards} must
+     * originate.
      */
     public Set<IpAddress> uplinks() {
         return uplinks;
     }
 
     /**
-     * Returns each loopback UDP endpoint, mapped to the connector's TCP endpoint to which it forwards.
+     * Returns each loopback UDP endpoint, mapped to the connector's TCP endpoint to which it
+     * forwards.
      */
-    public Map<IkeProbe, IkeProbe> doors() {
-        return doors;
+    public Map<IkeEndpoint, IkeEndpoint> tcpForwards() {
+        return tcpForwards;
     }
 }

@@ -15,93 +15,97 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Maintains the transit CHILD_SAs between connectors. Also deletes the IKE SA of a node that has failed over to another connector, because the stale SA would blackhole traffic that the other connector can deliver. Runs on connectors. Not thread-safe.
+ * Maintains the transit CHILD_SAs between connectors. Also deletes the IKE SA of a node that has
+ * failed over to another connector, because the stale SA would blackhole traffic that the other
+ * connector can deliver. Runs on connectors. Not thread-safe.
  */
 public final class ConnectorHandover {
     private final TransitSaManager transits = new TransitSaManager();
 
     /**
-     * The tunnel age by which any records that the node published before the tunnel was established have arrived.
+     * The tunnel age by which any records that the node published before the tunnel was established
+     * have arrived.
      */
-    public static final long YOUNG_MILLIS = 8_000;
+    public static final long RECORD_DELAY_MILLIS = 8_000;
 
     /**
-     * The time without inbound packets after which a tunnel is considered idle. A node sends to its active connectors more often than this.
+     * The time without inbound packets after which a tunnel is considered idle. A node sends to its
+     * active connectors more often than this.
      */
-    public static final long QUIET_MILLIS = 2_000;
+    public static final long IDLE_MILLIS = 2_000;
 
-    private Map<Long, Course> courses = Map.of();
+    private Map<Long, SaActivity> activities = Map.of();
 
     /**
      * The activity of one IKE SA that has a transit CHILD_SA.
-     * @param confirmed whether the node reported this connector as active after the SA reached {@link #RECORD_DELAY_MILLIS}
+     *
+     * @param confirmed whether the node reported this connector as active after the SA reached
+     *     {@link #RECORD_DELAY_MILLIS}
      */
-    private record Course(long since, long packets, long heardAt, boolean vouched) {
-        Course next(long count, boolean held, long now) {
-            return new Course(
+    private record SaActivity(long since, long packets, long lastPacketAt, boolean confirmed) {
+        SaActivity next(long count, boolean active, long now) {
+            return new SaActivity(
                     since,
                     count,
-                    count == packets ? heardAt : now,
-                    vouched || (held && now - since >= YOUNG_MILLIS));
+                    count == packets ? lastPacketAt : now,
+                    confirmed || (active && now - since >= RECORD_DELAY_MILLIS));
         }
     }
 
     public void step(Plan plan, ObservedPaths observed, long now, List<PathAction> actions) {
-        var others = new ArrayList<PeerPlan>();
-        var next = new HashMap<Long, Course>();
+        var otherConnectors = new ArrayList<PeerPlan>();
+        var next = new HashMap<Long, SaActivity>();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (connection == null || connection.transit() == null) {
                 continue;
             }
             if (connection.initiator()) {
-                others.add(peer);
+                otherConnectors.add(peer);
             }
-            for (var association : observed.with(peer)) {
-                if (!association.wide(plan.ownAddress()).isEmpty()) {
-                    boolean left = peer.detours().elsewhere();
+            for (var sa : observed.with(peer)) {
+                if (!sa.wide(plan.ownAddress()).isEmpty()) {
+                    boolean failedOver = peer.alternates().usesOtherConnector();
                     long packets =
-                            IkeSas.packetsIn(association)
-                                    + association.transit().stream()
-                                            .mapToLong(IkeSa.Child::packetsIn)
-                                            .sum();
-                    var course =
-                            courses.getOrDefault(
-                                            association.id(), new Course(now, packets, now, false))
-                                    .next(packets, !left, now);
-                    next.put(association.id(), course);
-                    boolean quiet = now - course.heardAt() >= QUIET_MILLIS;
-                    if (left && (course.vouched() || quiet)) {
+                            IkeSas.packetsIn(sa)
+                                    + sa.transit().stream().mapToLong(IkeSa.Child::packetsIn).sum();
+                    var activity =
+                            activities
+                                    .getOrDefault(sa.id(), new SaActivity(now, packets, now, false))
+                                    .next(packets, !failedOver, now);
+                    next.put(sa.id(), activity);
+                    boolean idle = now - activity.lastPacketAt() >= IDLE_MILLIS;
+                    if (failedOver && (activity.confirmed() || idle)) {
                         actions.add(
                                 SaReconciler.terminate(
                                         peer.daemon(),
-                                        association,
+                                        sa,
                                         "the node has failed over to another connector"));
-                    } else if (quiet && isBegunAnew(association, peer, observed)) {
+                    } else if (idle && isSuperseded(sa, peer, observed)) {
                         actions.add(
                                 SaReconciler.terminate(
                                         peer.daemon(),
-                                        association,
-                                        "the node has established a newer IKE SA and no" + " longer uses this SA"));
+                                        sa,
+                                        "the node has established a newer IKE SA and no"
+                                                + " longer uses this SA"));
                     }
                 }
             }
         }
-        courses = next;
+        activities = next;
 
-        transits.look(others, plan, observed, now);
-        transits.widen(others, observed, _ -> true, now, actions);
+        transits.observe(otherConnectors, plan, observed, now);
+        transits.createMissing(otherConnectors, observed, _ -> true, now, actions);
     }
 
     /**
-     * Returns whether the node sends traffic through a newer IKE SA. A reconnecting node has no transit CHILD_SA at first, and its report that it had failed over may arrive late.
+     * Returns whether the node sends traffic through a newer IKE SA. A reconnecting node has no
+     * transit CHILD_SA at first, and its report that it had failed over may arrive late.
      */
-    private static boolean isBegunAnew(IkeSa former, PeerPlan peer, ObservedPaths observed) {
+    private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
         return PeerSas.with(peer, observed)
                 .all()
                 .anyMatch(each ->
-                        each.isNewerThan(former)
-                                && !each.initiator()
-                                && IkeSas.packetsIn(each) > 0);
+                        each.isNewerThan(oldSa) && !each.initiator() && IkeSas.packetsIn(each) > 0);
     }
 }

@@ -6,23 +6,26 @@ import io.selvedge.model.Backoff;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backoff state of a retried operation: the earliest time of the next attempt, the current delay, and the number of attempts so far. Times are in milliseconds.
+ * The backoff state of a retried operation: the earliest time of the next attempt, the current
+ * delay, and the number of attempts so far. Times are in milliseconds.
  */
-public record RetryState(long notBefore, long pause, int tries) {
+public record RetryState(long notBefore, long delay, int tries) {
     public static RetryState after(@Nullable RetryState last, long now, long min, long max) {
-        long pause = last == null ? min : Backoff.delayAfter(last.pause(), 1, max);
-        return new RetryState(now + pause, pause, last == null ? 1 : last.tries() + 1);
+        long delay = last == null ? min : Backoff.delayAfter(last.delay(), 1, max);
+        return new RetryState(now + delay, delay, last == null ? 1 : last.tries() + 1);
     }
 
     /**
-     * Returns the state after an attempt, with a delay that grows by only one eighth per attempt. A peer that has not yet learned of a tunnel rejects it immediately, but accepts it soon afterwards.
+     * Returns the state after an attempt, with a delay that grows by only one eighth per attempt. A
+     * peer that has not yet learned of a tunnel rejects it immediately, but accepts it soon
+     * afterwards.
      */
-    static RetryState soonAfter(@Nullable RetryState last, long now, long min, long max) {
+    static RetryState afterWithSlowGrowth(@Nullable RetryState last, long now, long min, long max) {
         if (last == null) {
             return after(null, now, min, max);
         }
-        long pause = Math.min(last.pause() + last.pause() / 8, max);
-        return new RetryState(now + pause, pause, last.tries() + 1);
+        long delay = Math.min(last.delay() + last.delay() / 8, max);
+        return new RetryState(now + delay, delay, last.tries() + 1);
     }
 
     public static boolean isDue(@Nullable RetryState last, long now) {

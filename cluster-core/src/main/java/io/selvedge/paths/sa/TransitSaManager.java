@@ -17,21 +17,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains the transit CHILD_SAs to a node's relays and directs traffic to the preferred relay. All transit CHILD_SAs have the same traffic selectors, so the newest is used, and the next newest takes over immediately when its IKE SA is deleted. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Maintains the transit CHILD_SAs to a node's relays and directs traffic to the preferred relay.
+ * All transit CHILD_SAs have the same traffic selectors, so the newest is used, and the next newest
+ * takes over immediately when its IKE SA is deleted. Not thread-safe. Times are milliseconds on a
+ * monotonic clock.
  */
 public final class TransitSaManager {
     /**
-     * The delay before a new transit CHILD_SA is selected, which gives other nodes time to establish theirs.
+     * The delay before a new transit CHILD_SA is selected, which gives other nodes time to
+     * establish theirs.
      */
     static final long SETTLE_MILLIS = 3_000;
 
     /**
-     * The time for which a missing CHILD_SA is tolerated, because a listing taken during a rekey may show no CHILD_SA.
+     * The time for which a missing CHILD_SA is tolerated, because a listing taken during a rekey
+     * may show no CHILD_SA.
      */
-    private static final long FLICKER_MILLIS = 1_000;
+    private static final long REKEY_GAP_MILLIS = 1_000;
 
     /**
-     * The time reserved for one IKE exchange. Exchanges run one at a time, because CHILD_SAs are numbered in the order of initiation rather than establishment.
+     * The time reserved for one IKE exchange. Exchanges run one at a time, because CHILD_SAs are
+     * numbered in the order of initiation rather than establishment.
      */
     private static final long EXCHANGE_MILLIS = 1_000;
 
@@ -39,98 +45,92 @@ public final class TransitSaManager {
     private static final long RETRY_MAX_MILLIS = 1_800_000;
 
     /**
-     * The maximum retry delay for a connector. It is short because the connector may be the only path to the cloud.
+     * The maximum retry delay for a connector. It is short because the connector may be the only
+     * path to the cloud.
      */
     private static final long RETRY_CONNECTOR_MILLIS = 4_000;
 
     /**
-     * The number of failed attempts to add a transit CHILD_SA after which the IKE SA is deleted, because the peer keeps using the configuration with which that SA was created.
+     * The number of failed attempts to add a transit CHILD_SA after which the IKE SA is deleted,
+     * because the peer keeps using the configuration with which that SA was created.
      */
-    private static final int TRIES = 2;
+    private static final int MAX_ATTEMPTS = 2;
 
-    private final Map<String, Standing> standing = new HashMap<>();
+    private final Map<String, TransitSa> established = new HashMap<>();
     private final Map<String, RetryState> attempts = new HashMap<>();
-    private @Nullable PeerPlan carrier;
-    private long newest;
+    private @Nullable PeerPlan activeRelay;
+    private long newestChildId;
     private long busyUntil = Long.MIN_VALUE;
     private boolean settled = true;
 
-    private record Standing(long since, long seenAt, long child) {}
+    private record TransitSa(long since, long seenAt, long childId) {}
 
-    /**
-     * Records which of the peers currently have a transit CHILD_SA.
-     */
-    public void look(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
+    /** Records which of the peers currently have a transit CHILD_SA. */
+    public void observe(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
         long highest = 0;
         for (var peer : peers) {
-            long child = PeerSas.with(peer, observed).widest(plan.ownAddress());
-            var known = standing.get(peer.name());
-            highest = Math.max(highest, child);
-            if (child != 0) {
-                standing.put(
-                        peer.name(), new Standing(known == null ? now : known.since(), now, child));
+            long childId = PeerSas.with(peer, observed).newestTransitId(plan.ownAddress());
+            var known = established.get(peer.name());
+            highest = Math.max(highest, childId);
+            if (childId != 0) {
+                established.put(
+                        peer.name(),
+                        new TransitSa(known == null ? now : known.since(), now, childId));
             } else if (known != null
-                    && (now - known.seenAt() >= FLICKER_MILLIS || observed.with(peer).isEmpty())) {
-                standing.remove(peer.name());
+                    && (now - known.seenAt() >= REKEY_GAP_MILLIS
+                            || observed.with(peer).isEmpty())) {
+                established.remove(peer.name());
             }
         }
         var names = peers.stream().map(PeerPlan::name).toList();
-        standing.keySet().retainAll(names);
+        established.keySet().retainAll(names);
         attempts.keySet()
                 .retainAll(
                         peers.stream()
                                 .map(peer -> Objects.requireNonNull(peer.connection()).name())
                                 .toList());
-        if (highest != newest) {
-            newest = highest;
+        if (highest != newestChildId) {
+            newestChildId = highest;
             busyUntil = Long.MIN_VALUE;
         }
         settled = true;
     }
 
-    /**
-     * Forgets the transit CHILD_SA of a peer whose IKE SA is being deleted.
-     */
+    /** Forgets the transit CHILD_SA of a peer whose IKE SA is being deleted. */
     public void drop(PeerPlan peer) {
-        standing.remove(peer.name());
+        established.remove(peer.name());
     }
 
-    public boolean stands(PeerPlan peer) {
-        return standing.containsKey(peer.name());
+    public boolean hasTransit(PeerPlan peer) {
+        return established.containsKey(peer.name());
     }
 
-    /**
-     * Returns the relay selected by the last call to {@link #choose}, or null if there is none.
-     */
-    public @Nullable PeerPlan carrier() {
-        return carrier;
+    /** Returns the relay selected by the last call to {@link #choose}, or null if there is none. */
+    public @Nullable PeerPlan activeRelay() {
+        return activeRelay;
     }
 
-    /**
-     * Returns whether no transit CHILD_SA or relay selection is pending.
-     */
+    /** Returns whether no transit CHILD_SA or relay selection is pending. */
     public boolean isSettled() {
         return settled;
     }
 
-    /**
-     * Requests a missing transit CHILD_SA from the first peer that is {@code eligible}.
-     */
-    public void widen(
+    /** Requests a missing transit CHILD_SA from the first peer that is {@code eligible}. */
+    public void createMissing(
             List<PeerPlan> peers,
             ObservedPaths observed,
-            Predicate<PeerPlan> fit,
+            Predicate<PeerPlan> eligible,
             long now,
             List<PathAction> actions) {
         for (var peer : peers) {
             var connection = Objects.requireNonNull(peer.connection());
-            var own = PeerSas.with(peer, observed).own();
-            if (own.stream().anyMatch(each -> IkeSas.hasTransit(each, connection))) {
+            var planned = PeerSas.with(peer, observed).planned();
+            if (planned.stream().anyMatch(each -> IkeSas.hasTransit(each, connection))) {
                 attempts.remove(connection.name());
-            } else if (!own.isEmpty()) {
+            } else if (!planned.isEmpty()) {
                 var last = attempts.get(connection.name());
-                settled &= last != null && last.tries() > TRIES;
-                if (now >= busyUntil && RetryState.isDue(last, now) && fit.test(peer)) {
+                settled &= last != null && last.tries() > MAX_ATTEMPTS;
+                if (now >= busyUntil && RetryState.isDue(last, now) && eligible.test(peer)) {
                     var next =
                             RetryState.after(
                                     last,
@@ -142,10 +142,10 @@ public final class TransitSaManager {
                     attempts.put(connection.name(), next);
                     busyUntil = now + EXCHANGE_MILLIS;
                     actions.add(
-                            next.tries() % (TRIES + 1) == 0
+                            next.tries() % (MAX_ATTEMPTS + 1) == 0
                                     ? SaReconciler.terminate(
                                             peer.daemon(),
-                                            own.getLast(),
+                                            planned.getLast(),
                                             "failed to add the planned transit CHILD_SA")
                                     : new PathAction.Widen(
                                             peer.daemon(),
@@ -157,40 +157,42 @@ public final class TransitSaManager {
     }
 
     /**
-     * Selects the first peer whose transit CHILD_SA has settled as the relay, and rekeys that CHILD_SA if it is not the newest.
+     * Selects the first peer whose transit CHILD_SA has settled as the relay, and rekeys that
+     * CHILD_SA if it is not the newest.
      */
     public void choose(List<PeerPlan> peers, long now, List<PathAction> actions) {
-        var before = carrier == null ? null : carrier.name();
-        var able = peers.stream().filter(this::stands).toList();
+        var before = activeRelay == null ? null : activeRelay.name();
+        var candidates = peers.stream().filter(this::hasTransit).toList();
         Predicate<PeerPlan> ready =
                 peer -> peer.name().equals(before) || now - of(peer).since() >= SETTLE_MILLIS;
         var chosen =
-                able.stream()
+                candidates.stream()
                         .filter(ready)
                         .findFirst()
                         .or(() ->
-                                able.stream()
-                                        .max(Comparator.comparingLong(peer -> of(peer).child())))
+                                candidates.stream()
+                                        .max(Comparator.comparingLong(peer -> of(peer).childId())))
                         .orElse(null);
-        carrier = chosen;
+        activeRelay = chosen;
         if (chosen == null) {
             return;
         }
-        boolean takes =
-                standing.values().stream().allMatch(other -> other.child() <= of(chosen).child());
-        settled &= takes && chosen.equals(able.getFirst());
-        if (!takes && now >= busyUntil && of(chosen).seenAt() == now) {
+        boolean isNewest =
+                established.values().stream()
+                        .allMatch(other -> other.childId() <= of(chosen).childId());
+        settled &= isNewest && chosen.equals(candidates.getFirst());
+        if (!isNewest && now >= busyUntil && of(chosen).seenAt() == now) {
             busyUntil = now + EXCHANGE_MILLIS;
             actions.add(
                     new PathAction.Prefer(
                             chosen.daemon(),
-                            of(chosen).child(),
+                            of(chosen).childId(),
                             Objects.requireNonNull(chosen.connection()).name(),
                             chosen.name() + " is the preferred relay"));
         }
     }
 
-    private Standing of(PeerPlan peer) {
-        return Objects.requireNonNull(standing.get(peer.name()));
+    private TransitSa of(PeerPlan peer) {
+        return Objects.requireNonNull(established.get(peer.name()));
     }
 }

@@ -10,32 +10,38 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A Service endpoint with its rank in DNS answers. Unlike {@link EndpointSelector}, DNS omits only endpoints that are not ready and still lists unreachable ones, because the members of a StatefulSet must find each other during a network partition.
- * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if no topology preference applies
+ * A Service endpoint with its rank in DNS answers. Unlike {@link EndpointSelector}, DNS omits only
+ * endpoints that are not ready and still lists unreachable ones, because the members of a
+ * StatefulSet must find each other during a network partition.
+ *
+ * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if
+ *     no topology preference applies
  */
-public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearness) {
+public record DnsEndpoint(EndpointCandidate candidate, Verdict verdict, Nearness nearness) {
     /**
-     * The verdicts from best to worst. Verdicts that exclude an endpoint from DNS answers come last.
+     * The verdicts from best to worst. Verdicts that exclude an endpoint from DNS answers come
+     * last.
      */
     private static final List<Verdict> RANKS =
             List.of(
                     Verdict.CHOSEN,
-                    Verdict.SHAKY,
-                    Verdict.DEAD,
-                    Verdict.OUT_OF_REACH,
+                    Verdict.FLAPPING,
+                    Verdict.DOWN,
+                    Verdict.NOT_ALLOWED,
                     Verdict.DRAINING,
                     Verdict.UNREADY,
-                    Verdict.GONE);
+                    Verdict.STALE);
 
-    /**
-     * Orders endpoints from best to worst, by verdict and then by topological distance.
-     */
+    /** Orders endpoints from best to worst, by verdict and then by topological distance. */
     public static final Comparator<DnsEndpoint> ORDER =
             Comparator.comparingInt((DnsEndpoint each) -> RANKS.indexOf(each.verdict))
                     .thenComparing(DnsEndpoint::nearness);
 
     static DnsEndpoint of(
-            Candidate candidate, ServiceSpec spec, boolean nearest, EndpointLocality around) {
+            EndpointCandidate candidate,
+            ServiceSpec spec,
+            boolean nearest,
+            EndpointLocality locality) {
         var pod = candidate.pod();
         var steps =
                 !spec.options().nearness().isEmpty()
@@ -43,35 +49,34 @@ public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearnes
                         : nearest ? List.of(Nearness.values()) : List.<Nearness>of();
         return new DnsEndpoint(
                 candidate,
-                verdict(candidate, spec, around),
+                verdict(candidate, spec, locality),
                 steps.stream()
-                        .filter(step -> around.shares(step, pod.node(), pod.traits().zone()))
+                        .filter(step -> locality.shares(step, pod.node(), pod.traits().zone()))
                         .findFirst()
                         .orElse(Nearness.ALL));
     }
 
-    /**
-     * Returns whether the endpoint is included in DNS answers.
-     */
-    public boolean isNamed() {
-        return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.OUT_OF_REACH);
+    /** Returns whether the endpoint is included in DNS answers. */
+    public boolean isPublished() {
+        return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.NOT_ALLOWED);
     }
 
-    private static Verdict verdict(Candidate candidate, ServiceSpec spec, EndpointLocality around) {
+    private static Verdict verdict(
+            EndpointCandidate candidate, ServiceSpec spec, EndpointLocality locality) {
         var condition = candidate.pod().traits().condition();
         if (candidate.isGone()) {
-            return Verdict.GONE;
+            return Verdict.STALE;
         }
         if (condition != Condition.READY && !spec.options().unreadyServe()) {
             return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
         }
-        var route = around.route(candidate.pod().node(), candidate.address());
-        return route.way() == EndpointLocality.Way.NONE
-                ? Verdict.OUT_OF_REACH
+        var route = locality.route(candidate.pod().node(), candidate.address());
+        return route.reach() == EndpointLocality.Reach.NONE
+                ? Verdict.NOT_ALLOWED
                 : switch (route.link().state()) {
-                    case SOUND -> Verdict.CHOSEN;
-                    case SHAKY -> Verdict.SHAKY;
-                    case FALLEN, DEAD -> Verdict.DEAD;
+                    case STABLE -> Verdict.CHOSEN;
+                    case FLAPPING -> Verdict.FLAPPING;
+                    case INTERRUPTED, DOWN -> Verdict.DOWN;
                 };
     }
 }

@@ -7,7 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.Connectors;
+import io.selvedge.plan.ConnectorSelection;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
@@ -22,88 +22,98 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of the reachability, link quality and topology of Service endpoints, as seen from one node.
+ * An immutable snapshot of the reachability, link quality and topology of Service endpoints, as
+ * seen from one node.
  */
 public final class EndpointLocality {
     private final View view;
     private final Plan plan;
     private final NodeGrant own;
-    private final ServiceBaseConfig ground;
+    private final ServiceBaseConfig baseConfig;
     private final Map<Subject, PeerLink> links;
-    private final NavigableSet<Cidr> reached;
+    private final NavigableSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
 
     private EndpointLocality(
             View view,
             Plan plan,
             NodeGrant own,
-            ServiceBaseConfig ground,
+            ServiceBaseConfig baseConfig,
             Map<Subject, PeerLink> links,
-            NavigableSet<Cidr> reached) {
+            NavigableSet<Cidr> reachablePrefixes) {
         this.view = view;
         this.plan = plan;
         this.own = own;
-        this.ground = ground;
+        this.baseConfig = baseConfig;
         this.links = Map.copyOf(links);
-        this.reached = reached;
+        this.reachablePrefixes = reachablePrefixes;
         this.connector =
                 own.isConnector()
                         ? null
-                        : Connectors.leadingTo(plan.self(), view).stream()
+                        : ConnectorSelection.forReaching(plan.self(), view).stream()
                                 .filter(each -> plan.peers().containsKey(each))
                                 .findFirst()
                                 .orElse(null);
     }
 
-    /**
-     * The ways in which packets can reach an endpoint.
-     */
-    public enum Way {
-        HERE,
+    /** The ways in which packets can reach an endpoint. */
+    public enum Reach {
+        LOCAL,
         TUNNEL,
         /**
          * The endpoint is outside the fabric, so packets reach it unencrypted over the underlay.
          */
         UNDERLAY,
-        /**
-         * The packet filter allows no traffic to the endpoint.
-         */
+        /** The packet filter allows no traffic to the endpoint. */
         NONE
     }
 
     /**
      * The route to an endpoint.
-     * @param to the destination address for packets; for a host that is reached through a tunnel, the gateway address of its pod CIDR
+     *
+     * @param to the destination address for packets; for a host that is reached through a tunnel,
+     *     the gateway address of its pod CIDR
      */
-    record Route(Way way, IpAddress to, PeerLink link) {}
+    record Route(Reach reach, IpAddress to, PeerLink link) {}
 
     /**
-     * Returns the snapshot for a view and plan, or null if Selvedge does not proxy Services on this node.
+     * Returns the snapshot for a view and plan, or null if Selvedge does not proxy Services on this
+     * node.
+     *
      * @param plan the plan that is applied to the host
-     * @param previous the previous snapshot, whose derived data is reused if the plan is the same; may be null
+     * @param previous the previous snapshot, whose derived data is reused if the plan is the same;
+     *     may be null
      */
     @SuppressWarnings("ReferenceEquality") // the same plan object has the same filter
     public static @Nullable EndpointLocality of(
-            View view, Plan plan, Map<Subject, PeerLink> links, @Nullable EndpointLocality former) {
+            View view,
+            Plan plan,
+            Map<Subject, PeerLink> links,
+            @Nullable EndpointLocality previous) {
         var grant = view.grant(plan.self());
-        var ground =
-                former != null && former.plan == plan ? former.ground : ServiceBaseConfig.of(plan);
-        if (grant == null || ground == null) {
+        var baseConfig =
+                previous != null && previous.plan == plan
+                        ? previous.baseConfig
+                        : ServiceBaseConfig.of(plan);
+        if (grant == null || baseConfig == null) {
             return null;
         }
         return new EndpointLocality(
                 view,
                 plan,
                 grant.payload(),
-                ground,
+                baseConfig,
                 links,
-                former != null && former.plan == plan ? former.reached : reached(plan, ground));
+                previous != null && previous.plan == plan
+                        ? previous.reachablePrefixes
+                        : reachablePrefixes(plan, baseConfig));
     }
 
     /**
-     * Returns the snapshot for answering DNS queries. Unlike {@link #of}, it also exists on nodes where another proxy, such as kube-proxy, handles Services.
+     * Returns the snapshot for answering DNS queries. Unlike {@link #of}, it also exists on nodes
+     * where another proxy, such as kube-proxy, handles Services.
      */
-    static @Nullable EndpointLocality ofNames(View view, Plan plan, Map<Subject, PeerLink> links) {
+    static @Nullable EndpointLocality forDns(View view, Plan plan, Map<Subject, PeerLink> links) {
         var grant = view.grant(plan.self());
         return grant == null || !plan.cni().isEmpty()
                 ? of(view, plan, links, null)
@@ -111,29 +121,27 @@ public final class EndpointLocality {
                         view,
                         plan,
                         grant.payload(),
-                        ServiceBaseConfig.FOREIGN,
+                        ServiceBaseConfig.OTHER_CNI,
                         links,
                         new TreeSet<>());
     }
 
-    /**
-     * Returns the prefixes that the packet filter allows local pods to reach.
-     */
-    private static NavigableSet<Cidr> reached(Plan plan, ServiceBaseConfig ground) {
-        var reached = new TreeSet<Cidr>();
-        for (var pods : ground.pods()) {
+    /** Returns the prefixes that the packet filter allows local pods to reach. */
+    private static NavigableSet<Cidr> reachablePrefixes(Plan plan, ServiceBaseConfig baseConfig) {
+        var reachablePrefixes = new TreeSet<Cidr>();
+        for (var pods : baseConfig.pods()) {
             for (var planned :
                     plan.filter().subMap("pair " + pods + " ", "pair " + pods + "!").values()) {
                 if (planned.resource() instanceof FilterResource.Pair pair) {
-                    reached.add(pair.destination());
+                    reachablePrefixes.add(pair.destination());
                 }
             }
         }
-        return reached;
+        return reachablePrefixes;
     }
 
-    public ServiceBaseConfig ground() {
-        return ground;
+    public ServiceBaseConfig baseConfig() {
+        return baseConfig;
     }
 
     View view() {
@@ -154,78 +162,89 @@ public final class EndpointLocality {
     }
 
     boolean isOwnPod(IpAddress address) {
-        return holds(ground.pods(), address);
+        return anyContains(baseConfig.pods(), address);
     }
 
     Route route(@Nullable Subject node, IpAddress address) {
         if (isOwnPod(address)) {
-            return new Route(Way.HERE, address, PeerLink.SOUND);
+            return new Route(Reach.LOCAL, address, PeerLink.STABLE);
         }
-        if (isReached(address) || ground.pods().isEmpty()) {
+        if (isReachable(address) || baseConfig.pods().isEmpty()) {
             return new Route(
-                    Way.TUNNEL, address, link(node != null ? node : view.podsIn(address.asCidr())));
+                    Reach.TUNNEL,
+                    address,
+                    link(node != null ? node : view.podCidrOwner(address.asCidr())));
         }
-        if (isOfOverlay(address) || !address.isOfUseToOthers()) {
-            return new Route(Way.NONE, address, PeerLink.SOUND);
+        if (isOverlayAddress(address) || !address.isRoutable()) {
+            return new Route(Reach.NONE, address, PeerLink.STABLE);
         }
         if (self().equals(node)) {
-            return new Route(Way.HERE, address, PeerLink.SOUND);
+            return new Route(Reach.LOCAL, address, PeerLink.STABLE);
         }
         var gateway = gateway(node, address);
         // A remote node's address could belong to any host on the local LAN.
         return gateway == null
-                ? new Route(node == null ? Way.UNDERLAY : Way.NONE, address, PeerLink.SOUND)
-                : new Route(Way.TUNNEL, gateway, link(node));
+                ? new Route(node == null ? Reach.UNDERLAY : Reach.NONE, address, PeerLink.STABLE)
+                : new Route(Reach.TUNNEL, gateway, link(node));
     }
 
     /**
-     * Returns the gateway address at which a host is reachable through a tunnel, or null if there is none.
+     * Returns the gateway address at which a host is reachable through a tunnel, or null if there
+     * is none.
      */
     private @Nullable IpAddress gateway(@Nullable Subject node, IpAddress host) {
         var grant = grant(node);
         var settings = view.settings();
         var gateway =
-                grant == null || settings == null || settings.payload().cloud().attaches(grant)
-                        ? plan.cloud().hosts().others().get(host)
+                grant == null
+                                || settings == null
+                                || settings.payload().cloud().usesForeignCni(grant)
+                        ? plan.cloud().hosts().remoteGateways().get(host)
                         : Cidr.gatewayFor(host, grant.podCidrs()).orElse(null);
-        return gateway != null && isReached(gateway) ? gateway : null;
+        return gateway != null && isReachable(gateway) ? gateway : null;
     }
 
-    private boolean isReached(IpAddress address) {
+    private boolean isReachable(IpAddress address) {
         // Pod CIDRs of nodes are disjoint, but the cloud's pod prefix may contain the connector's.
-        var before = reached.floor(address.asCidr());
+        var before = reachablePrefixes.floor(address.asCidr());
         return (before != null && before.contains(address))
-                || holds(plan.cloud().hosts().far(), address);
+                || anyContains(plan.cloud().hosts().remotePods(), address);
     }
 
     /**
-     * Returns whether the address is in a cluster, service or fabric CIDR. No host has such an address, and an endpoint there could direct pods to the fabric's own ports.
+     * Returns whether the address is in a cluster, service or fabric CIDR. No host has such an
+     * address, and an endpoint there could direct pods to the fabric's own ports.
      */
-    private boolean isOfOverlay(IpAddress address) {
+    private boolean isOverlayAddress(IpAddress address) {
         var settings = view.settings();
         return settings != null
-                && (holds(settings.payload().clusterCidrs(), address)
-                        || holds(ground.ranges(), address)
+                && (anyContains(settings.payload().clusterCidrs(), address)
+                        || anyContains(baseConfig.ranges(), address)
                         || settings.payload().fabricCidr().contains(address));
     }
 
     /**
-     * Returns the link used to reach a node, which is the link to the connector if the node is not a peer. The distance is the larger of the values that the two ends report.
+     * Returns the link used to reach a node, which is the link to the connector if the node is not
+     * a peer. The distance is the larger of the values that the two ends report.
      */
     private PeerLink link(@Nullable Subject node) {
-        var by = node != null && plan.peers().containsKey(node) ? node : connector;
-        var link = by == null ? PeerLink.SOUND : links.getOrDefault(by, PeerLink.SOUND);
-        int said = by == null ? 0 : view.links(by).distances().getOrDefault(self(), 0);
-        return said > link.distance() ? new PeerLink(link.state(), said, link.since()) : link;
+        var nextHop = node != null && plan.peers().containsKey(node) ? node : connector;
+        var link = nextHop == null ? PeerLink.STABLE : links.getOrDefault(nextHop, PeerLink.STABLE);
+        int reported =
+                nextHop == null ? 0 : view.latencies(nextHop).distances().getOrDefault(self(), 0);
+        return reported > link.distance()
+                ? new PeerLink(link.state(), reported, link.since())
+                : link;
     }
 
     /**
      * Returns whether an endpoint's node shares the given topology level with the local node.
+     *
      * @param zone the endpoint's zone, used if its node is unknown
      */
-    boolean shares(Nearness what, @Nullable Subject node, String zone) {
+    boolean shares(Nearness level, @Nullable Subject node, String zone) {
         var there = grant(node);
-        return switch (what) {
+        return switch (level) {
             case NODE -> self().equals(node);
             case SITE -> there != null && own.site().equals(there.site());
             case ZONE ->
@@ -237,71 +256,71 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns the nodes whose reachability, link or topology differs from the previous snapshot, or null if any node may be affected.
+     * Returns the nodes whose reachability, link or topology differs from the previous snapshot, or
+     * null if any node may be affected.
      */
-    @Nullable Set<Subject> movedSince(EndpointLocality before, Set<Subject> rewritten) {
-        if (!standing().equals(before.standing())
-                || !ground.equals(before.ground)
+    @Nullable Set<Subject> changedNodesSince(EndpointLocality before, Set<Subject> rewritten) {
+        if (!selectionInputs().equals(before.selectionInputs())
+                || !baseConfig.equals(before.baseConfig)
                 || !Objects.equals(connector, before.connector)
                 || !Objects.equals(view.settings(), before.view.settings())
                 || (own.isEdge() && !plan.cloud().hosts().equals(before.plan.cloud().hosts()))) {
             return null;
         }
-        var moved = new HashSet<Subject>();
+        var changed = new HashSet<Subject>();
         for (var node : rewritten) {
             if (!Objects.equals(grant(node), before.grant(node))
                     || !link(node).equals(before.link(node))) {
-                moved.add(node);
+                changed.add(node);
             }
         }
-        return addLinked(before, moved)
-                        && before.addLinked(this, moved)
-                        && !moved.contains(connector)
-                ? moved
+        return addChangedLinks(before, changed)
+                        && before.addChangedLinks(this, changed)
+                        && !changed.contains(connector)
+                ? changed
                 : null;
     }
 
-    /**
-     * Returns the fields of the local node's grant that endpoint selection depends on.
-     */
-    private List<Object> standing() {
+    /** Returns the fields of the local node's grant that endpoint selection depends on. */
+    private List<Object> selectionInputs() {
         return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
     }
 
     /**
-     * Adds the nodes whose link or reachability differs from the other snapshot. Returns false if they cannot all be identified.
+     * Adds the nodes whose link or reachability differs from the other snapshot. Returns false if
+     * they cannot all be identified.
      */
-    private boolean addLinked(EndpointLocality other, Set<Subject> moved) {
+    private boolean addChangedLinks(EndpointLocality other, Set<Subject> changed) {
         links.forEach((peer, link) -> {
-            if (!link.equals(other.links.getOrDefault(peer, PeerLink.SOUND))) {
-                moved.add(peer);
+            if (!link.equals(other.links.getOrDefault(peer, PeerLink.STABLE))) {
+                changed.add(peer);
             }
         });
-        if (isOfSamePlan(other)) {
+        if (hasSamePlan(other)) {
             return true;
         }
         plan.peers().keySet().stream()
                 .filter(peer -> !other.plan.peers().containsKey(peer))
-                .forEach(moved::add);
-        for (var prefix : reached) {
-            if (!other.reached.contains(prefix)) {
-                var node = view.podsIn(prefix);
-                node = node == null ? other.view.podsIn(prefix) : node;
+                .forEach(changed::add);
+        for (var prefix : reachablePrefixes) {
+            if (!other.reachablePrefixes.contains(prefix)) {
+                var node = view.podCidrOwner(prefix);
+                node = node == null ? other.view.podCidrOwner(prefix) : node;
                 if (node == null) {
                     return false;
                 }
-                moved.add(node);
+                changed.add(node);
             }
         }
         return true;
     }
 
     @SuppressWarnings("ReferenceEquality") // fast path
-    private boolean isOfSamePlan(EndpointLocality other) {
+    private boolean hasSamePlan(EndpointLocality other) {
         return plan == other.plan;
     }
 
-    private static boolean holds(Collection<Cidr> prefixes, IpAddress address) {
+    private static boolean anyContains(Collection<Cidr> prefixes, IpAddress address) {
         for (var prefix : prefixes) {
             if (prefix.contains(address)) {
                 return true;

@@ -9,105 +9,113 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Damps flapping peer health before it affects Service load balancing. A failing link is avoided immediately, and is preferred again only after a probation period that doubles with each repeated failure. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Damps flapping peer health before it affects Service load balancing. A failing link is avoided
+ * immediately, and is preferred again only after a probation period that doubles with each repeated
+ * failure. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class FlapDamping {
     /**
-     * The time for which a peer must be unresponsive before its link is considered down. It is longer than a failover to the relay takes.
+     * The time for which a peer must be unresponsive before its link is considered down. It is
+     * longer than a failover to the relay takes.
      */
-    static final long FALLEN_MILLIS = 2_000;
+    static final long DOWN_DELAY_MILLIS = 2_000;
 
     static final long PROBATION_MILLIS = 2_000;
     static final long PROBATION_MAX_MILLIS = 64_000;
 
     /**
-     * The time for which a link must stay healthy after its probation before the probation period is reset.
+     * The time for which a link must stay healthy after its probation before the probation period
+     * is reset.
      */
-    static final long FORGIVEN_MILLIS = 120_000;
+    static final long RESET_MILLIS = 120_000;
 
     private static final HoldDown HOLD_DOWN =
-            new HoldDown(PROBATION_MILLIS, PROBATION_MAX_MILLIS, FORGIVEN_MILLIS + 1);
+            new HoldDown(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
 
-    private final Map<Subject, Course> courses = new HashMap<>();
+    private final Map<Subject, PeerState> peerStates = new HashMap<>();
 
     /**
-     * The probe result for a peer: its health, and its distance as defined in {@link io.selvedge.model.PeerLatencies}.
+     * The probe result for a peer: its health, and its distance as defined in {@link
+     * io.selvedge.model.PeerLatencies}.
      */
-    public record Probed(Health health, int distance) {}
+    public record ProbeResult(Health health, int distance) {}
 
     /**
      * The damping state of one peer.
+     *
      * @param since the time of the last health change
-     * @param probation the time for which the peer must be healthy before its link is stable again; 0 if it has never failed
+     * @param probation the time for which the peer must be healthy before its link is stable again;
+     *     0 if it has never failed
      */
-    private record Course(Health health, long since, long probation, PeerLink link) {
-        Course told(Probed probed, long now) {
+    private record PeerState(Health health, long since, long probation, PeerLink link) {
+        PeerState updated(ProbeResult probed, long now) {
             var next = probed.health() == Health.UNKNOWN ? health : probed.health();
             long wait = probation;
-            if (health == Health.CARRIES && next != Health.CARRIES) {
+            if (health == Health.HEALTHY && next != Health.HEALTHY) {
                 wait = HOLD_DOWN.afterFailure(probation, now - due());
             }
             var moved =
                     probed.distance() == link.distance()
                             ? link
                             : new PeerLink(link.state(), probed.distance(), now);
-            return new Course(next, next == health ? since : now, wait, moved);
+            return new PeerState(next, next == health ? since : now, wait, moved);
         }
 
-        Course at(long now) {
+        PeerState at(long now) {
             var state =
                     switch (health) {
-                        case DEAD -> now < due() ? PeerLink.State.FALLEN : PeerLink.State.DEAD;
-                        case DEGRADED -> PeerLink.State.SHAKY;
-                        case CARRIES, UNKNOWN ->
-                                now < due() ? PeerLink.State.SHAKY : PeerLink.State.SOUND;
+                        case DOWN -> now < due() ? PeerLink.State.INTERRUPTED : PeerLink.State.DOWN;
+                        case DEGRADED -> PeerLink.State.FLAPPING;
+                        case HEALTHY, UNKNOWN ->
+                                now < due() ? PeerLink.State.FLAPPING : PeerLink.State.STABLE;
                     };
             return state == link.state()
                     ? this
-                    : new Course(
+                    : new PeerState(
                             health,
                             since,
                             probation,
                             new PeerLink(
                                     state,
                                     link.distance(),
-                                    state == PeerLink.State.DEAD ? since : now));
+                                    state == PeerLink.State.DOWN ? since : now));
         }
 
         long due() {
-            return since + (health == Health.DEAD ? FALLEN_MILLIS : probation);
+            return since + (health == Health.DOWN ? DOWN_DELAY_MILLIS : probation);
         }
     }
 
     /**
      * Records the current probe results of all peers, and forgets peers that are not in the map.
      */
-    public void probed(Map<Subject, Probed> peers, long now) {
-        courses.keySet().retainAll(peers.keySet());
+    public void probed(Map<Subject, ProbeResult> peers, long now) {
+        peerStates.keySet().retainAll(peers.keySet());
         peers.forEach((peer, probed) ->
-                courses.put(
+                peerStates.put(
                         peer,
-                        courses.getOrDefault(
-                                        peer, new Course(Health.UNKNOWN, now, 0, PeerLink.SOUND))
-                                .told(probed, now)));
+                        peerStates
+                                .getOrDefault(
+                                        peer,
+                                        new PeerState(Health.UNKNOWN, now, 0, PeerLink.STABLE))
+                                .updated(probed, now)));
     }
 
-    /**
-     * Returns the damped state of the link to each peer at the given time.
-     */
+    /** Returns the damped state of the link to each peer at the given time. */
     public Map<Subject, PeerLink> at(long now) {
-        courses.replaceAll((_, course) -> course.at(now));
+        peerStates.replaceAll((_, peerState) -> peerState.at(now));
         var links = new HashMap<Subject, PeerLink>();
-        courses.forEach((peer, course) -> links.put(peer, course.link()));
+        peerStates.forEach((peer, peerState) -> links.put(peer, peerState.link()));
         return links;
     }
 
     /**
-     * Returns the next time at which a link state can change without new probe results, or {@link Long#MAX_VALUE} if there is none.
+     * Returns the next time at which a link state can change without new probe results, or {@link
+     * Long#MAX_VALUE} if there is none.
      */
     public long due(long now) {
-        return courses.values().stream()
-                .mapToLong(Course::due)
+        return peerStates.values().stream()
+                .mapToLong(PeerState::due)
                 .filter(due -> due > now)
                 .min()
                 .orElse(Long.MAX_VALUE);

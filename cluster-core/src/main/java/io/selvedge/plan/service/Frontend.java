@@ -8,11 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One address and port of a Service on a node, with the backends that receive its new connections.
+ *
  * @param service the Service, as {@code namespace/name}
  * @param backends the sorted backends; if the list is empty, connections are rejected
  * @param lingering other backends to which existing UDP flows may continue
  * @param affinitySeconds the session affinity timeout in seconds; 0 disables affinity
- * @param hairpins the addresses of backends that are local pods and can therefore be their own clients
+ * @param hairpins the addresses of backends that are local pods and can therefore be their own
+ *     clients
  */
 public record Frontend(
         String service,
@@ -27,32 +29,29 @@ public record Frontend(
         hairpins = List.copyOf(hairpins);
     }
 
-    /**
-     * The ways in which a connection can arrive at a Service.
-     */
+    /** The ways in which a connection can arrive at a Service. */
     public enum Kind {
         CLUSTER_IP,
-        /**
-         * A NodePort, at any address of the node.
-         */
+        /** A NodePort, at any address of the node. */
         NODE_PORT,
         /**
-         * A NodePort connection that arrives through a tunnel. It uses only local backends, because it cannot be forwarded into another tunnel.
+         * A NodePort connection that arrives through a tunnel. It uses only local backends, because
+         * it cannot be forwarded into another tunnel.
          */
-        NODE_PORT_OF_PEERS,
+        NODE_PORT_FROM_TUNNEL,
         /**
-         * A NodePort connection from outside the cluster to a Service whose external traffic policy is {@code Local}.
+         * A NodePort connection from outside the cluster to a Service whose external traffic policy
+         * is {@code Local}.
          */
-        NODE_PORT_OF_STRANGERS,
+        NODE_PORT_EXTERNAL,
         /**
-         * A connection through a tunnel to the node's gateway address, for a backend that listens in the host network.
+         * A connection through a tunnel to the node's gateway address, for a backend that listens
+         * in the host network.
          */
         HOST_PORT
     }
 
-    /**
-     * A transport protocol that Services support.
-     */
+    /** A transport protocol that Services support. */
     public enum Protocol {
         TCP(6),
         UDP(17),
@@ -64,9 +63,7 @@ public record Frontend(
             this.number = number;
         }
 
-        /**
-         * Returns the IANA protocol number.
-         */
+        /** Returns the IANA protocol number. */
         public int number() {
             return number;
         }
@@ -86,13 +83,13 @@ public record Frontend(
 
     /**
      * The key by which a connection is matched to a frontend.
-     * @param address the destination address; for a NodePort, the node's gateway address of the same IP family
+     *
+     * @param address the destination address; for a NodePort, the node's gateway address of the
+     *     same IP family
      */
     public record Entry(Kind kind, IpAddress address, Protocol protocol, int port) {}
 
-    /**
-     * The address and port to which a Service connection is forwarded.
-     */
+    /** The address and port to which a Service connection is forwarded. */
     public record Backend(IpAddress address, int port) implements Comparable<Backend> {
         @Override
         public int compareTo(Backend other) {

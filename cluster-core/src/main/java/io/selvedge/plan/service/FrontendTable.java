@@ -25,19 +25,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the Service frontends of one node and their incremental changes. It does not store the frontends: each Service that a change affects is planned twice, with the old and the new inputs. Not thread-safe.
+ * Computes the Service frontends of one node and their incremental changes. It does not store the
+ * frontends: each Service that a change affects is planned twice, with the old and the new inputs.
+ * Not thread-safe.
  */
 public final class FrontendTable {
     /**
-     * The maximum number of Services in an incremental update. Above this, a full resync with the host is cheaper.
+     * The maximum number of Services in an incremental update. Above this, a full resync with the
+     * host is cheaper.
      */
     private static final int TOUCHED_MAX = 1_000;
 
-    private static final String HOSTS = "the host's network";
+    private static final String HOST_NETWORK = "the host's network";
 
-    /**
-     * The pod reports published by nodes, by Service and then by node.
-     */
+    /** The pod reports published by nodes, by Service and then by node. */
     private final Map<String, SortedMap<Subject, List<LocalPods.Entry>>> claims = new HashMap<>();
 
     /**
@@ -46,46 +47,43 @@ public final class FrontendTable {
     private final SortedMap<String, Map<Entry, Backend>> hostPorts = new TreeMap<>();
 
     private Services services;
-    private EndpointLocality around;
+    private EndpointLocality locality;
 
-    /**
-     * The old and new frontends of every Service in which at least one frontend changed.
-     */
+    /** The old and new frontends of every Service in which at least one frontend changed. */
     public record Change(List<Frontend> before, List<Frontend> after) {
         public boolean isEmpty() {
             return before.isEmpty() && after.isEmpty();
         }
     }
 
-    public FrontendTable(Services services, EndpointLocality around) {
+    public FrontendTable(Services services, EndpointLocality locality) {
         this.services = services;
-        this.around = around;
-        around.view()
+        this.locality = locality;
+        locality.view()
                 .grants()
                 .keySet()
-                .forEach(node -> claim(node, LocalPods.NONE, around.view().pods(node)));
+                .forEach(node -> updateClaims(node, LocalPods.NONE, locality.view().pods(node)));
     }
 
     /**
-     * Returns a planner for the Service {@code namespace/name}, or null if there is no such Service.
+     * Returns a planner for the Service {@code namespace/name}, or null if there is no such
+     * Service.
      */
     public @Nullable ServicePlanner planner(String service) {
-        var believed = services.get(service);
-        return believed == null
+        var trusted = services.get(service);
+        return trusted == null
                 ? null
                 : new ServicePlanner(
-                        believed.spec(),
+                        trusted.spec(),
                         claims.getOrDefault(service, Collections.emptySortedMap()),
-                        around);
+                        locality);
     }
 
-    /**
-     * Returns the Services for which a node reports a pod at the given address.
-     */
+    /** Returns the Services for which a node reports a pod at the given address. */
     public SortedSet<String> claimedAt(IpAddress address) {
-        var node = around.view().podsIn(address.asCidr());
+        var node = locality.view().podCidrOwner(address.asCidr());
         var names = new TreeSet<String>();
-        for (var entry : (node == null ? LocalPods.NONE : around.view().pods(node)).entries()) {
+        for (var entry : (node == null ? LocalPods.NONE : locality.view().pods(node)).entries()) {
             if (entry.address().equals(address)) {
                 names.add(entry.service());
             }
@@ -93,44 +91,44 @@ public final class FrontendTable {
         return names;
     }
 
-    public EndpointLocality around() {
-        return around;
+    public EndpointLocality locality() {
+        return locality;
     }
 
-    /**
-     * Passes every frontend to the consumer. Must be called once before {@link #next}.
-     */
-    public void forEach(Consumer<Frontend> taker) {
+    /** Passes every frontend to the consumer. Must be called once before {@link #next}. */
+    public void forEach(Consumer<Frontend> consumer) {
         hostPorts.clear();
-        services.names().forEach(service -> plan(service).forEach(taker));
-        hosts().forEach(taker);
+        services.names().forEach(service -> plan(service).forEach(consumer));
+        hostPortFrontends().forEach(consumer);
     }
 
     /**
-     * Switches to the new inputs and returns the changed frontends. Returns null if any frontend may have changed; the caller must then read them all with {@link #forEach}.
+     * Switches to the new inputs and returns the changed frontends. Returns null if any frontend
+     * may have changed; the caller must then read them all with {@link #forEach}.
      */
-    public @Nullable Change next(Services now, EndpointLocality there) {
-        var rewritten = there.view().rewrittenSince(around.view());
-        var touched = touched(now, there, rewritten);
+    public @Nullable Change next(Services newServices, EndpointLocality newLocality) {
+        var rewritten = newLocality.view().rewrittenSince(locality.view());
+        var touched = touched(newServices, newLocality, rewritten);
         var before = new HashMap<String, List<Frontend>>();
-        var hostsBefore = hosts();
+        var hostsBefore = hostPortFrontends();
         if (touched != null) {
             touched.forEach(service -> before.put(service, plan(service)));
         }
-        rewritten.forEach(node -> claim(node, around.view().pods(node), there.view().pods(node)));
-        services = now;
-        around = there;
+        rewritten.forEach(node ->
+                updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
+        services = newServices;
+        locality = newLocality;
         if (touched == null) {
             return null;
         }
         var change = new Change(new ArrayList<>(), new ArrayList<>());
-        touched.forEach(
-                service -> note(before.getOrDefault(service, List.of()), plan(service), change));
-        note(hostsBefore, hosts(), change);
+        touched.forEach(service ->
+                addIfChanged(before.getOrDefault(service, List.of()), plan(service), change));
+        addIfChanged(hostsBefore, hostPortFrontends(), change);
         return change;
     }
 
-    private static void note(List<Frontend> before, List<Frontend> after, Change change) {
+    private static void addIfChanged(List<Frontend> before, List<Frontend> after, Change change) {
         if (!before.equals(after)) {
             change.before().addAll(before);
             change.after().addAll(after);
@@ -138,16 +136,16 @@ public final class FrontendTable {
     }
 
     private @Nullable SortedSet<String> touched(
-            Services now, EndpointLocality there, Set<Subject> rewritten) {
-        var moved = there.movedSince(around, rewritten);
+            Services newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+        var moved = newLocality.changedNodesSince(locality, rewritten);
         if (moved == null) {
             return null;
         }
-        var touched = new TreeSet<>(now.changedSince(services));
-        touched.addAll(now.perhapsOn(moved));
+        var touched = new TreeSet<>(newServices.changedSince(services));
+        touched.addAll(newServices.candidatesOn(moved));
         for (var node : Stream.concat(moved.stream(), rewritten.stream()).toList()) {
-            var before = around.view().pods(node).entries();
-            var after = there.view().pods(node).entries();
+            var before = locality.view().pods(node).entries();
+            var after = newLocality.view().pods(node).entries();
             var same =
                     moved.contains(node) ? new HashSet<LocalPods.Entry>() : new HashSet<>(before);
             same.retainAll(new HashSet<>(after));
@@ -158,7 +156,7 @@ public final class FrontendTable {
         return touched.size() > TOUCHED_MAX ? null : touched;
     }
 
-    private void claim(Subject node, LocalPods before, LocalPods after) {
+    private void updateClaims(Subject node, LocalPods before, LocalPods after) {
         for (var entry : before.entries()) {
             claims.computeIfPresent(
                     entry.service(),
@@ -185,13 +183,13 @@ public final class FrontendTable {
         return planner == null ? List.of() : planner.frontends();
     }
 
-    private List<Frontend> hosts() {
+    private List<Frontend> hostPortFrontends() {
         var all = new LinkedHashMap<Entry, Backend>();
         hostPorts.values().forEach(ports -> ports.forEach(all::putIfAbsent));
         return all.entrySet().stream()
                 .map(port ->
                         new Frontend(
-                                HOSTS,
+                                HOST_NETWORK,
                                 port.getKey(),
                                 List.of(port.getValue()),
                                 List.of(),

@@ -25,59 +25,62 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the record in which a node reports its own pods, so that Services keep working when the Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. Without readiness information from the kubelet, a pod is reported as ready only if the API has evidently missed it. That report remains until a newer version of the Service agrees, so the endpoint is never missing in between.
+ * Computes the record in which a node reports its own pods, so that Services keep working when the
+ * Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. Without
+ * readiness information from the kubelet, a pod is reported as ready only if the API has evidently
+ * missed it. That report remains until a newer version of the Service agrees, so the endpoint is
+ * never missing in between.
+ *
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class LocalPodReporter {
     /**
-     * The time within which a reachable API server is expected to list a new pod, whether or not the pod is ready.
+     * The time within which a reachable API server is expected to list a new pod, whether or not
+     * the pod is ready.
      */
-    static final long PATIENCE_MILLIS = 10_000;
+    static final long API_LISTING_TIMEOUT_MILLIS = 10_000;
 
     /**
-     * The time without contact to the cloud after which the node reports itself as disconnected. It is half the time after which Kubernetes marks all pods of an unresponsive node as not ready.
+     * The time without contact to the cloud after which the node reports itself as disconnected. It
+     * is half the time after which Kubernetes marks all pods of an unresponsive node as not ready.
      */
-    static final long UNHEARD_MILLIS = 20_000;
+    static final long DISCONNECTED_AFTER_MILLIS = 20_000;
 
-    /**
-     * The time that a reconnected kubelet gets to report its pods to the API server.
-     */
-    static final long GRACE_MILLIS = 60_000;
+    /** The time that a reconnected kubelet gets to report its pods to the API server. */
+    static final long RECONNECT_GRACE_MILLIS = 60_000;
 
-    /**
-     * The maximum size of all entries in bytes, which leaves room for the record's header.
-     */
+    /** The maximum size of all entries in bytes, which leaves room for the record's header. */
     private static final int BYTES_MAX = 15_000;
 
     private static final int ENTRY_BYTES = 56;
 
     private final Subject self;
-    private final Set<String> concerned = new TreeSet<>();
+    private final Set<String> relevantServices = new TreeSet<>();
     private Map<Entry, Long> seenAt = Map.of();
     private Services services = Services.NONE;
-    private Set<Life> lives = Set.of();
-    private LocalPods said;
+    private Set<PodIdentity> knownPods = Set.of();
+    private LocalPods reported;
     private boolean cutOff;
     private long contactSince;
     private long due = Long.MAX_VALUE;
 
-    /**
-     * The identity and labels of a pod, which determine the Services that it belongs to.
-     */
-    private record Life(String id, Map<String, String> labels) {}
+    /** The identity and labels of a pod, which determine the Services that it belongs to. */
+    private record PodIdentity(String id, Map<String, String> labels) {}
 
     /**
      * Creates a reporter that continues from the last published report.
+     *
      * @param reported the report that the previous process on this node published
      */
-    public LocalPodReporter(Subject self, LocalPods said, long now) {
+    public LocalPodReporter(Subject self, LocalPods reported, long now) {
         this.self = self;
-        this.said = said;
+        this.reported = reported;
         this.contactSince = now;
     }
 
     /**
-     * Returns the next time at which the report can change without new input, or {@link Long#MAX_VALUE} if there is none.
+     * Returns the next time at which the report can change without new input, or {@link
+     * Long#MAX_VALUE} if there is none.
      */
     public long due() {
         return due;
@@ -85,6 +88,7 @@ public final class LocalPodReporter {
 
     /**
      * Returns the report that the node should publish now.
+     *
      * @param isolated whether the cloud is currently unreachable
      * @param pods the node's pod CIDRs; addresses outside them are not reported
      * @param millis the monotonic time in milliseconds
@@ -94,52 +98,51 @@ public final class LocalPodReporter {
             Services now,
             List<RunningPod> running,
             Collection<Cidr> pods,
-            boolean alone,
+            boolean isolated,
             long millis,
             long seconds) {
-        if (alone != cutOff) {
-            cutOff = alone;
+        if (isolated != cutOff) {
+            cutOff = isolated;
             contactSince = millis;
         }
-        long turns = contactSince + (cutOff ? UNHEARD_MILLIS : GRACE_MILLIS);
-        boolean unheard = millis < turns ? said.unheard() : cutOff;
-        due = millis < turns && unheard != cutOff ? turns : Long.MAX_VALUE;
-        findConcerned(now, running);
-        var round = new Round(running, pods, unheard, millis, seconds);
-        concerned.removeIf(service -> !round.tell(now.get(service)));
+        long switchAt =
+                contactSince + (cutOff ? DISCONNECTED_AFTER_MILLIS : RECONNECT_GRACE_MILLIS);
+        boolean disconnected = millis < switchAt ? reported.unheard() : cutOff;
+        due = millis < switchAt && disconnected != cutOff ? switchAt : Long.MAX_VALUE;
+        findRelevantServices(now, running);
+        var round = new Round(running, pods, disconnected, millis, seconds);
+        relevantServices.removeIf(service -> !round.evaluate(now.get(service)));
         seenAt = round.seen;
-        var entries = fitting(round.entries, round.echoes);
-        said = new LocalPods(entries, unheard && !entries.isEmpty());
-        return said;
+        var entries = fitting(round.entries, round.confirmed);
+        reported = new LocalPods(entries, disconnected && !entries.isEmpty());
+        return reported;
     }
 
-    /**
-     * Adds every Service that may involve this node. The next round removes those that do not.
-     */
-    private void findConcerned(Services now, List<RunningPod> running) {
+    /** Adds every Service that may involve this node. The next round removes those that do not. */
+    private void findRelevantServices(Services now, List<RunningPod> running) {
         var changed = now.changedSince(services);
         var namespaces = running.stream().map(RunningPod::namespace).collect(Collectors.toSet());
-        var here = changed.size() > 1 ? now.perhapsOn(List.of(self)) : changed;
+        var here = changed.size() > 1 ? now.candidatesOn(List.of(self)) : changed;
         changed.stream()
                 .filter(service ->
                         here.contains(service) || namespaces.contains(namespace(service)))
-                .forEach(concerned::add);
-        var born =
+                .forEach(relevantServices::add);
+        var namespacesWithNewPods =
                 running.stream()
-                        .filter(pod -> !lives.contains(life(pod)))
+                        .filter(pod -> !knownPods.contains(identity(pod)))
                         .map(RunningPod::namespace)
                         .collect(Collectors.toSet());
-        if (!born.isEmpty()) {
+        if (!namespacesWithNewPods.isEmpty()) {
             now.names()
-                    .filter(service -> born.contains(namespace(service)))
-                    .forEach(concerned::add);
+                    .filter(service -> namespacesWithNewPods.contains(namespace(service)))
+                    .forEach(relevantServices::add);
         }
         services = now;
-        lives = running.stream().map(LocalPodReporter::life).collect(Collectors.toSet());
+        knownPods = running.stream().map(LocalPodReporter::identity).collect(Collectors.toSet());
     }
 
-    private static Life life(RunningPod pod) {
-        return new Life(pod.id(), pod.labels());
+    private static PodIdentity identity(RunningPod pod) {
+        return new PodIdentity(pod.id(), pod.labels());
     }
 
     private static String namespace(String service) {
@@ -147,16 +150,17 @@ public final class LocalPodReporter {
     }
 
     /**
-     * Returns the entries that fit into one record. Entries that do not correct the API are dropped first, then entries that the API already confirms.
+     * Returns the entries that fit into one record. Entries that do not correct the API are dropped
+     * first, then entries that the API already confirms.
      */
-    private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> echoes) {
+    private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> confirmed) {
         var fitting = new TreeSet<Entry>();
         int bytes = 0;
         for (var entry :
                 all.stream()
                         .sorted(
                                 Comparator.comparing((Entry each) -> each.claim() == Claim.RUNNING)
-                                        .thenComparing(echoes::contains))
+                                        .thenComparing(confirmed::contains))
                         .toList()) {
             bytes += entry.service().length() + entry.pod().length() + ENTRY_BYTES;
             if (bytes <= BYTES_MAX) {
@@ -166,38 +170,37 @@ public final class LocalPodReporter {
         return fitting;
     }
 
-    /**
-     * One evaluation of all Services that involve this node.
-     */
+    /** One evaluation of all Services that involve this node. */
     private final class Round {
         private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
-        private final Set<Entry> echoes = new TreeSet<>(Entry.BY_POD);
-        private final Map<Entry, Entry> formers = new TreeMap<>(Entry.BY_POD);
+        private final Set<Entry> confirmed = new TreeSet<>(Entry.BY_POD);
+        private final Map<Entry, Entry> previousEntries = new TreeMap<>(Entry.BY_POD);
         private final Map<Entry, Long> seen = new TreeMap<>(Entry.BY_POD);
         private final List<RunningPod> running;
         private final Collection<Cidr> pods;
-        private final boolean unheard;
+        private final boolean disconnected;
         private final long millis;
         private final long seconds;
 
         Round(
                 List<RunningPod> running,
                 Collection<Cidr> pods,
-                boolean unheard,
+                boolean disconnected,
                 long millis,
                 long seconds) {
             this.running = running;
             this.pods = pods;
-            this.unheard = unheard;
+            this.disconnected = disconnected;
             this.millis = millis;
             this.seconds = seconds;
-            said.entries().forEach(entry -> formers.put(entry, entry));
+            reported.entries().forEach(entry -> previousEntries.put(entry, entry));
         }
 
         /**
-         * Adds the entries for a Service, and returns false if the Service does not involve this node.
+         * Adds the entries for a Service, and returns false if the Service does not involve this
+         * node.
          */
-        boolean tell(Services.@Nullable Believed service) {
+        boolean evaluate(Services.@Nullable TrustedService service) {
             if (service == null) {
                 return false;
             }
@@ -209,7 +212,7 @@ public final class LocalPodReporter {
             for (var pod : members) {
                 pod.addresses().stream()
                         .filter(this::isOwn)
-                        .forEach(address -> runs(service, listed, pod, address));
+                        .forEach(address -> evaluateRunningPod(service, listed, pod, address));
             }
             for (var pod : listed) {
                 var address = pod.address();
@@ -218,40 +221,41 @@ public final class LocalPodReporter {
                         && pod.traits().condition() != Condition.UNREADY) {
                     var gone = entry(service, pod.name(), address);
                     if (!entries.contains(gone)) {
-                        say(gone, Claim.GONE, service.version());
+                        addEntry(gone, Claim.GONE, service.version());
                     }
                 }
             }
             return !listed.isEmpty() || !members.isEmpty();
         }
 
-        private void runs(
-                Services.Believed service,
+        private void evaluateRunningPod(
+                Services.TrustedService service,
                 List<ServiceSpec.Pod> listed,
                 RunningPod pod,
                 IpAddress address) {
             var fresh = entry(service, pod.name(), address);
-            var former = formers.get(fresh);
-            var before = former == null || former.claim() == Claim.GONE ? fresh : former;
+            var previous = previousEntries.get(fresh);
+            var before = previous == null || previous.claim() == Claim.GONE ? fresh : previous;
             var basis =
                     cutOff && before.claim() == Claim.READY ? service.version() : before.basis();
-            var namesakes = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
+            var sameName = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
             var api =
-                    namesakes.stream()
+                    sameName.stream()
                             .filter(each ->
                                     each.address() == null || address.equals(each.address()))
                             .map(each -> each.traits().condition())
                             .findFirst()
                             .orElse(null);
             if (api == Condition.READY) {
-                echoes.add(fresh);
+                confirmed.add(fresh);
             }
-            boolean unanswered = basis.equals(service.version());
-            boolean vouched = before.claim() == Claim.READY && (unanswered || unheard);
+            boolean serviceUnchanged = basis.equals(service.version());
+            boolean claimedReady =
+                    before.claim() == Claim.READY && (serviceUnchanged || disconnected);
             var readiness =
                     service.spec().options().unreadyServe() ? Readiness.READY : pod.readiness();
             if (readiness == Readiness.UNREADY) {
-                say(
+                addEntry(
                         before,
                         api == null || api == Condition.UNREADY ? Claim.RUNNING : Claim.UNREADY,
                         basis);
@@ -259,24 +263,26 @@ public final class LocalPodReporter {
             }
             boolean ready =
                     switch (api) {
-                        case READY -> unheard && (cutOff || (vouched && unanswered));
-                        case DRAINING -> vouched && unheard;
-                        case UNREADY -> readiness == Readiness.READY || (vouched && unheard);
+                        case READY ->
+                                disconnected && (cutOff || (claimedReady && serviceUnchanged));
+                        case DRAINING -> claimedReady && disconnected;
+                        case UNREADY ->
+                                readiness == Readiness.READY || (claimedReady && disconnected);
                         case null ->
-                                vouched
-                                        || ((unanswered || hasMoved(namesakes, address))
+                                claimedReady
+                                        || ((serviceUnchanged || hasMoved(sameName, address))
                                                 && (readiness == Readiness.READY
                                                         || cutOff
                                                         || hasWaited(fresh)));
                     };
-            say(
+            addEntry(
                     before,
                     ready ? Claim.READY : Claim.RUNNING,
-                    ready && !vouched ? service.version() : basis);
+                    ready && !claimedReady ? service.version() : basis);
         }
 
-        private boolean hasMoved(List<ServiceSpec.Pod> namesakes, IpAddress address) {
-            return namesakes.stream()
+        private boolean hasMoved(List<ServiceSpec.Pod> sameName, IpAddress address) {
+            return sameName.stream()
                     .anyMatch(each ->
                             each.address() != null && each.address().isV6() == address.isV6());
         }
@@ -284,31 +290,38 @@ public final class LocalPodReporter {
         private boolean hasWaited(Entry entry) {
             long first = seenAt.getOrDefault(entry, millis);
             seen.put(entry, first);
-            if (millis < first + PATIENCE_MILLIS) {
-                due = Math.min(due, first + PATIENCE_MILLIS);
+            if (millis < first + API_LISTING_TIMEOUT_MILLIS) {
+                due = Math.min(due, first + API_LISTING_TIMEOUT_MILLIS);
             }
-            return millis >= first + PATIENCE_MILLIS;
+            return millis >= first + API_LISTING_TIMEOUT_MILLIS;
         }
 
-        private void say(Entry of, Claim claim, Version basis) {
-            var former = formers.get(of);
-            if (former == null || former.claim() != claim) {
-                entries.add(new Entry(of.service(), of.pod(), of.address(), claim, basis, seconds));
+        private void addEntry(Entry template, Claim claim, Version basis) {
+            var previous = previousEntries.get(template);
+            if (previous == null || previous.claim() != claim) {
+                entries.add(
+                        new Entry(
+                                template.service(),
+                                template.pod(),
+                                template.address(),
+                                claim,
+                                basis,
+                                seconds));
             } else {
                 entries.add(
                         claim == Claim.GONE
-                                ? former
+                                ? previous
                                 : new Entry(
-                                        of.service(),
-                                        of.pod(),
-                                        of.address(),
+                                        template.service(),
+                                        template.pod(),
+                                        template.address(),
                                         claim,
                                         basis,
-                                        former.since()));
+                                        previous.since()));
             }
         }
 
-        private Entry entry(Services.Believed service, String pod, IpAddress address) {
+        private Entry entry(Services.TrustedService service, String pod, IpAddress address) {
             return new Entry(
                     service.spec().id(), pod, address, Claim.RUNNING, service.version(), seconds);
         }

@@ -9,6 +9,7 @@ import java.util.Map;
 
 /**
  * A pod as observed on its host, independently of the Kubernetes API.
+ *
  * @param labels the pod's labels; empty if the source does not provide them
  */
 public record RunningPod(
@@ -23,7 +24,8 @@ public record RunningPod(
     }
 
     /**
-     * The readiness of a pod as known on its host. Only the kubelet can confirm that a pod is ready; a container runtime can only show that it is not.
+     * The readiness of a pod as known on its host. Only the kubelet can confirm that a pod is
+     * ready; a container runtime can only show that it is not.
      */
     public enum Readiness {
         READY,
@@ -31,15 +33,14 @@ public record RunningPod(
         UNKNOWN
     }
 
-    /**
-     * Returns the pod's identifier as {@code namespace/name}.
-     */
+    /** Returns the pod's identifier as {@code namespace/name}. */
     public String id() {
         return namespace + "/" + name;
     }
 
     /**
-     * Returns whether the pod belongs to the Service, either because its labels match the selector or because the API lists a pod with the same name on any node.
+     * Returns whether the pod belongs to the Service, either because its labels match the selector
+     * or because the API lists a pod with the same name on any node.
      */
     boolean belongsTo(ServiceSpec service) {
         var selector = service.options().selector();

@@ -15,7 +15,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node configuration that the Service load-balancing rules need, independent of individual Services.
+ * The node configuration that the Service load-balancing rules need, independent of individual
+ * Services.
+ *
  * @param ranges the service CIDRs
  * @param pods the node's own pod CIDRs
  * @param tunnels the names of the tunnel devices
@@ -27,29 +29,29 @@ public record ServiceBaseConfig(
         SortedSet<Cidr> pods,
         SortedSet<String> tunnels,
         String bridge,
-        SortedSet<Integer> ownPorts) {
-    /**
-     * The empty configuration for a node whose pods use another CNI plugin.
-     */
-    static final ServiceBaseConfig FOREIGN =
+        SortedSet<Integer> reservedPorts) {
+    /** The empty configuration for a node whose pods use another CNI plugin. */
+    static final ServiceBaseConfig OTHER_CNI =
             new ServiceBaseConfig(
                     new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
 
     /**
-     * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default ports for the {@code global} zone, LAN discovery and enrollment.
+     * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default
+     * ports for the {@code global} zone, LAN discovery and enrollment.
      */
-    private static final List<Integer> ALWAYS_OWN =
+    private static final List<Integer> ALWAYS_RESERVED =
             List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
 
     public ServiceBaseConfig {
         ranges = Collections.unmodifiableSortedSet(Cidr.merged(ranges));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
-        ownPorts = Collections.unmodifiableSortedSet(new TreeSet<>(ownPorts));
+        reservedPorts = Collections.unmodifiableSortedSet(new TreeSet<>(reservedPorts));
     }
 
     /**
-     * Extracts the configuration from a plan. Returns null if Selvedge is not the node's CNI plugin, in which case another proxy handles Services.
+     * Extracts the configuration from a plan. Returns null if Selvedge is not the node's CNI
+     * plugin, in which case another proxy handles Services.
      */
     public static @Nullable ServiceBaseConfig of(Plan plan) {
         if (plan.cni().isEmpty()) {
@@ -58,8 +60,8 @@ public record ServiceBaseConfig(
         var conflist = plan.cni().firstEntry().getValue().resource();
         var ranges = new TreeSet<Cidr>();
         var tunnels = new TreeSet<String>();
-        var ports = new TreeSet<>(ALWAYS_OWN);
-        if (IkeWorker.areIn(plan)) {
+        var ports = new TreeSet<>(ALWAYS_RESERVED);
+        if (IkeWorker.areEnabled(plan)) {
             IkeWorker.ALL.forEach(worker -> ports.add(worker.port()));
         }
         // Both keys sort after the pair keys, so this skips the many pairs on a connector.
@@ -82,9 +84,7 @@ public record ServiceBaseConfig(
                 ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports);
     }
 
-    /**
-     * Returns the node's gateway addresses in its pod CIDRs, one per IP family.
-     */
+    /** Returns the node's gateway addresses in its pod CIDRs, one per IP family. */
     public List<IpAddress> gateways() {
         return Stream.of(false, true)
                 .flatMap(v6 -> pods.stream().filter(cidr -> cidr.isV6() == v6).limit(1))

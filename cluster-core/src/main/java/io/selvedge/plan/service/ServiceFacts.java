@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable snapshot of all inputs from which a node answers DNS queries for Services.
+ *
  * @param plan the plan that is applied to the host
  */
 public record ServiceFacts(Services services, View view, Plan plan, Map<Subject, PeerLink> links) {
@@ -19,18 +20,20 @@ public record ServiceFacts(Services services, View view, Plan plan, Map<Subject,
     }
 
     /**
-     * Builds the frontend table for this snapshot, or returns null if the node has no grant. The cost grows with the size of the fabric.
+     * Builds the frontend table for this snapshot, or returns null if the node has no grant. The
+     * cost grows with the size of the fabric.
      */
-    public @Nullable FrontendTable standing() {
-        var around = EndpointLocality.ofNames(view, plan, links);
-        return around == null ? null : new FrontendTable(services, around);
+    public @Nullable FrontendTable frontendTable() {
+        var locality = EndpointLocality.forDns(view, plan, links);
+        return locality == null ? null : new FrontendTable(services, locality);
     }
 
     /**
-     * Returns whether both snapshots have the same inputs. The check mostly compares references, so it can return false for equal snapshots.
+     * Returns whether both snapshots have the same inputs. The check mostly compares references, so
+     * it can return false for equal snapshots.
      */
     @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
-    public boolean areSame(ServiceFacts other) {
+    public boolean isSameAs(ServiceFacts other) {
         return services == other.services
                 && view == other.view
                 && plan == other.plan

@@ -17,29 +17,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/**
- * Computes the frontends and DNS endpoints of one Service on one node.
- */
+/** Computes the frontends and DNS endpoints of one Service on one node. */
 public final class ServicePlanner {
     private final ServiceSpec spec;
-    private final List<Candidate> candidates;
-    private final EndpointLocality around;
+    private final List<EndpointCandidate> candidates;
+    private final EndpointLocality locality;
 
     /**
      * Creates a planner for one Service.
+     *
      * @param claims the reports about the Service's pods, by reporting node
      */
     ServicePlanner(
-            ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality around) {
+            ServiceSpec spec,
+            Map<Subject, List<LocalPods.Entry>> claims,
+            EndpointLocality locality) {
         this.spec = spec;
-        this.candidates = Candidate.of(spec, claims, around);
-        this.around = around;
+        this.candidates = EndpointCandidate.of(spec, claims, locality);
+        this.locality = locality;
     }
 
-    /**
-     * A frontend of the Service with the endpoints selected for it.
-     */
-    public record Chosen(Entry entry, ServiceSpec.Port port, EndpointSelector choice) {}
+    /** A frontend of the Service with the endpoints selected for it. */
+    public record Selection(Entry entry, ServiceSpec.Port port, EndpointSelector selector) {}
 
     public ServiceSpec spec() {
         return spec;
@@ -47,46 +46,48 @@ public final class ServicePlanner {
 
     /**
      * Returns all endpoints in the order in which DNS answers list them.
+     *
      * @param nearest whether to list nearby endpoints first even if the Service does not request it
      */
-    public List<DnsEndpoint> listed(boolean nearest) {
+    public List<DnsEndpoint> dnsEndpoints(boolean nearest) {
         return candidates.stream()
-                .map(each -> DnsEndpoint.of(each, spec, nearest, around))
+                .map(each -> DnsEndpoint.of(each, spec, nearest, locality))
                 .sorted(DnsEndpoint.ORDER)
                 .toList();
     }
 
     /**
-     * Returns the endpoint selection for each frontend. A headless Service has no frontends, and IP families that the node's pods do not use are skipped.
+     * Returns the endpoint selection for each frontend. A headless Service has no frontends, and IP
+     * families that the node's pods do not use are skipped.
      */
-    public List<Chosen> choices() {
-        var all = new ArrayList<Chosen>();
+    public List<Selection> selections() {
+        var all = new ArrayList<Selection>();
         for (var address : spec.clusterIps()) {
-            var gateway = Cidr.gatewayFor(address, around.ground().pods()).orElse(null);
+            var gateway = Cidr.gatewayFor(address, locality.baseConfig().pods()).orElse(null);
             for (var port : spec.ports()) {
                 var protocol = Protocol.named(port.protocol());
                 if (gateway == null || protocol == null) {
                     continue;
                 }
-                var able =
+                var eligible =
                         candidates.stream()
                                 .filter(each ->
                                         each.address().isV6() == address.isV6()
                                                 && each.pod().target(port) != 0)
                                 .toList();
                 all.add(
-                        new Chosen(
+                        new Selection(
                                 new Entry(Kind.CLUSTER_IP, address, protocol, port.port()),
                                 port,
                                 new EndpointSelector(
-                                        spec, able, spec.options().internalLocal(), around)));
+                                        spec, eligible, spec.options().internalLocal(), locality)));
                 for (var kind : nodePorts(port)) {
                     all.add(
-                            new Chosen(
+                            new Selection(
                                     new Entry(kind, gateway, protocol, port.nodePort()),
                                     port,
                                     new EndpointSelector(
-                                            spec, able, kind != Kind.NODE_PORT, around)));
+                                            spec, eligible, kind != Kind.NODE_PORT, locality)));
                 }
             }
         }
@@ -94,51 +95,52 @@ public final class ServicePlanner {
     }
 
     /**
-     * Returns whether the port's NodePort is not served because the node itself listens on that port number.
+     * Returns whether the port's NodePort is not served because the node itself listens on that
+     * port number.
      */
-    public boolean isWithheld(ServiceSpec.Port port) {
-        return port.nodePort() != 0 && around.ground().ownPorts().contains(port.nodePort());
+    public boolean hasReservedNodePort(ServiceSpec.Port port) {
+        return port.nodePort() != 0
+                && locality.baseConfig().reservedPorts().contains(port.nodePort());
     }
 
-    /**
-     * Returns whether the Service has endpoints but none of them provides this port.
-     */
+    /** Returns whether the Service has endpoints but none of them provides this port. */
     public boolean isUnmatched(ServiceSpec.Port port) {
         return !candidates.isEmpty()
                 && candidates.stream().allMatch(each -> each.pod().target(port) == 0);
     }
 
     private List<Kind> nodePorts(ServiceSpec.Port port) {
-        if (port.nodePort() == 0 || isWithheld(port)) {
+        if (port.nodePort() == 0 || hasReservedNodePort(port)) {
             return List.of();
         }
         return spec.options().externalLocal()
-                ? List.of(Kind.NODE_PORT, Kind.NODE_PORT_OF_PEERS, Kind.NODE_PORT_OF_STRANGERS)
-                : List.of(Kind.NODE_PORT, Kind.NODE_PORT_OF_PEERS);
+                ? List.of(Kind.NODE_PORT, Kind.NODE_PORT_FROM_TUNNEL, Kind.NODE_PORT_EXTERNAL)
+                : List.of(Kind.NODE_PORT, Kind.NODE_PORT_FROM_TUNNEL);
     }
 
     List<Frontend> frontends() {
-        return choices().stream().map(this::frontend).toList();
+        return selections().stream().map(this::frontend).toList();
     }
 
-    private Frontend frontend(Chosen chosen) {
+    private Frontend frontend(Selection selection) {
         var backends = new TreeSet<Backend>();
         var lingering = new TreeSet<Backend>();
         var hairpins = new TreeSet<IpAddress>();
-        for (var each : chosen.choice().judged()) {
-            var backend = new Backend(each.to(), each.candidate().pod().target(chosen.port()));
+        for (var each : selection.selector().evaluations()) {
+            var backend = new Backend(each.to(), each.candidate().pod().target(selection.port()));
             if (each.verdict() == EndpointSelector.Verdict.CHOSEN) {
                 backends.add(backend);
-                if (chosen.entry().kind() == Kind.CLUSTER_IP && around.isOwnPod(each.to())) {
+                if (selection.entry().kind() == Kind.CLUSTER_IP && locality.isOwnPod(each.to())) {
                     hairpins.add(each.to());
                 }
-            } else if (each.verdict().lingers() && chosen.entry().protocol() == Protocol.UDP) {
+            } else if (each.verdict().keepsExistingFlows()
+                    && selection.entry().protocol() == Protocol.UDP) {
                 lingering.add(backend);
             }
         }
         return new Frontend(
                 spec.id(),
-                chosen.entry(),
+                selection.entry(),
                 List.copyOf(backends),
                 List.copyOf(lingering),
                 spec.affinitySeconds(),
@@ -146,16 +148,18 @@ public final class ServicePlanner {
     }
 
     /**
-     * Returns the forwarding rules that send connections from peers, addressed to this node's gateway, to backends in the host network.
+     * Returns the forwarding rules that send connections from peers, addressed to this node's
+     * gateway, to backends in the host network.
      */
     Map<Entry, Backend> hostPorts() {
         var ports = new HashMap<Entry, Backend>();
         for (var each : candidates) {
-            if (around.self().equals(each.pod().node())
-                    && !around.isOwnPod(each.address())
-                    && around.route(around.self(), each.address()).way()
-                            == EndpointLocality.Way.HERE) {
-                var gateway = Cidr.gatewayFor(each.address(), around.ground().pods()).orElse(null);
+            if (locality.self().equals(each.pod().node())
+                    && !locality.isOwnPod(each.address())
+                    && locality.route(locality.self(), each.address()).reach()
+                            == EndpointLocality.Reach.LOCAL) {
+                var gateway =
+                        Cidr.gatewayFor(each.address(), locality.baseConfig().pods()).orElse(null);
                 for (var port : spec.ports()) {
                     var protocol = Protocol.named(port.protocol());
                     int target = each.pod().target(port);

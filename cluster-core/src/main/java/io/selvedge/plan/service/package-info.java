@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 
 /**
- * Decides which backends receive the connections to each Kubernetes Service, based on the Services and on the health and latency of the node's peers. {@link io.selvedge.plan.service.EndpointSelector} selects the endpoints for one port, and {@link io.selvedge.plan.service.FrontendTable} finds the frontends that a change affects.
+ * Decides which backends receive the connections to each Kubernetes Service, based on the Services
+ * and on the health and latency of the node's peers. {@link
+ * io.selvedge.plan.service.EndpointSelector} selects the endpoints for one port, and {@link
+ * io.selvedge.plan.service.FrontendTable} finds the frontends that a change affects.
  */
 @NullMarked
 package io.selvedge.plan.service;

@@ -14,69 +14,72 @@ import java.time.Instant;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Forwards each new record immediately to a few neighbours, which forward it in turn.
- */
+/** Forwards each new record immediately to a few neighbours, which forward it in turn. */
 final class EagerPush {
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final RecordSet records;
-    private final ReplicatedScopes kept;
-    private final Neighbourhood neighbourhood;
+    private final ReplicatedScopes replicated;
+    private final NeighbourTable neighbourhood;
     private final GossipSettings settings;
 
     EagerPush(
             RecordSet records,
-            ReplicatedScopes kept,
-            Neighbourhood neighbourhood,
+            ReplicatedScopes replicated,
+            NeighbourTable neighbourhood,
             GossipSettings settings) {
         this.records = records;
-        this.kept = kept;
+        this.replicated = replicated;
         this.neighbourhood = neighbourhood;
         this.settings = settings;
     }
 
     /**
      * Queues a newly stored record for the neighbours that should receive it.
+     *
      * @param from the sender; null if the record was published locally
      */
-    void news(SignedRecord record, @Nullable Neighbour from, GossipEffects turn) {
+    void forward(SignedRecord record, @Nullable Neighbour from, GossipEffects effects) {
         var index = records.index(record.scope());
         boolean urgent = record.header().type().equals(RecordType.REVOCATION);
         if (index == null
                 || (from != null
                         && !urgent
-                        && (kept.isCatchingUp(index.hash(), turn.tick)
-                                || isBulk(index, from, turn)))) {
+                        && (replicated.isCatchingUp(index.hash(), effects.tick)
+                                || isBulk(index, from, effects)))) {
             return;
         }
         var entry = SlotRecords.of(IndexEntry.of(record));
-        turn.targets(index.scope(), urgent, () -> targets(index, urgent, from, turn))
+        effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
                 .forEach(target -> neighbourhood.offer(target, index, entry));
     }
 
     private Collection<Neighbour> targets(
-            ScopeIndex index, boolean urgent, @Nullable Neighbour from, GossipEffects turn) {
-        var covering =
+            ScopeIndex index, boolean urgent, @Nullable Neighbour from, GossipEffects effects) {
+        var subscribers =
                 neighbourhood.all().stream()
-                        .filter(each -> each != from && neighbourhood.hears(each, index))
-                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, turn.now))
+                        .filter(each -> each != from && neighbourhood.mayReceive(each, index))
+                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
                         .toList();
-        var told =
-                FanOut.of(settings, urgent, kept.all(), neighbourhood.site())
-                        .choose(covering, from, turn.random);
-        if (from == null || kept.all()) {
-            neighbourhood.confirm(told);
+        var chosen =
+                FanOut.of(settings, urgent, replicated.all(), neighbourhood.site())
+                        .choose(subscribers, from, effects.random);
+        if (from == null || replicated.all()) {
+            neighbourhood.scheduleConfirmation(chosen);
         }
-        return told;
+        return chosen;
     }
 
     /**
-     * Returns whether a service record from a cloud node exceeds the forwarding rate limit. Forwarding thousands of services would deliver each several times over possibly metered links, so anti-entropy distributes the excess instead.
+     * Returns whether a service record from a cloud node exceeds the forwarding rate limit.
+     * Forwarding thousands of services would deliver each several times over possibly metered
+     * links, so anti-entropy distributes the excess instead.
      */
-    private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects turn) {
-        if (kept.all() || !index.scope().isShelf() || !from.nearness().hub()) {
+    private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects effects) {
+        if (replicated.all()
+                || !index.scope().isServiceShard()
+                || !from.info().isConnectorOrAuthority()) {
             return false;
         }
-        return !services.tryTake(1, turn.now);
+        return !services.tryTake(1, effects.now);
     }
 }

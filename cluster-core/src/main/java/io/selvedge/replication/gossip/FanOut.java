@@ -13,48 +13,55 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the neighbours to which a new record is pushed immediately. Every recipient forwards the record by the same rule, so a few targets per node reach all replicas. Anti-entropy covers the rest.
- * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. A backbone peer or a node in the same site may share only this scope with the other subscribers, in which case no other node would forward the record.
+ * Selects the neighbours to which a new record is pushed immediately. Every recipient forwards the
+ * record by the same rule, so a few targets per node reach all replicas. Anti-entropy covers the
+ * rest.
+ *
+ * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. A
+ * backbone peer or a node in the same site may share only this scope with the other subscribers, in
+ * which case no other node would forward the record.
  */
-record FanOut(int targets, int perSite, boolean hub, String site) {
+record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
     /**
-     * The maximum number of subscribers that all receive a direct push. It covers a Community of 100 nodes, including their sites and backbone peers.
+     * The maximum number of subscribers that all receive a direct push. It covers a Community of
+     * 100 nodes, including their sites and backbone peers.
      */
-    static final int FEW = 256;
+    static final int MAX_BROADCAST = 256;
 
-    /**
-     * Creates the fan-out from the gossip settings, doubled for urgent records.
-     */
-    static FanOut of(GossipSettings settings, boolean urgent, boolean hub, String site) {
+    /** Creates the fan-out from the gossip settings, doubled for urgent records. */
+    static FanOut of(GossipSettings settings, boolean urgent, boolean replicatesAll, String site) {
         int times = urgent ? 2 : 1;
-        return new FanOut(settings.fanOut() * times, settings.pushPerSite() * times, hub, site);
+        return new FanOut(
+                settings.fanOut() * times, settings.pushPerSite() * times, replicatesAll, site);
     }
 
     /**
-     * Selects push targets among the neighbours that replicate the record's scope and did not send it.
+     * Selects push targets among the neighbours that replicate the record's scope and did not send
+     * it.
+     *
      * @param from the sender; null if the record was published locally
      */
     Collection<Neighbour> choose(
-            Collection<Neighbour> covering, @Nullable Neighbour from, RandomGenerator random) {
-        var candidates = new ArrayList<>(covering);
+            Collection<Neighbour> subscribers, @Nullable Neighbour from, RandomGenerator random) {
+        var candidates = new ArrayList<>(subscribers);
         for (int i = candidates.size() - 1; i > 0; i--) {
             Collections.swap(candidates, i, random.nextInt(i + 1));
         }
-        if (candidates.size() <= FEW && (hub || from == null)) {
+        if (candidates.size() <= MAX_BROADCAST && (replicatesAll || from == null)) {
             return candidates;
         }
-        if (hub) {
-            return someOfEachSite(candidates);
+        if (replicatesAll) {
+            return choosePerSite(candidates);
         }
-        boolean hubsKnow = from != null && isHub(from);
-        return someOfAll(candidates, hubsKnow);
+        boolean fromCloud = from != null && isCloudNode(from);
+        return chooseAcrossSites(candidates, fromCloud);
     }
 
-    private List<Neighbour> someOfEachSite(List<Neighbour> candidates) {
+    private List<Neighbour> choosePerSite(List<Neighbour> candidates) {
         var chosen = new ArrayList<Neighbour>();
         var counts = new HashMap<String, Integer>();
         for (var each : candidates) {
-            if (isHub(each) || counts.merge(each.nearness().site(), 1, Integer::sum) <= perSite) {
+            if (isCloudNode(each) || counts.merge(each.info().site(), 1, Integer::sum) <= perSite) {
                 chosen.add(each);
             }
         }
@@ -62,21 +69,22 @@ record FanOut(int targets, int perSite, boolean hub, String site) {
     }
 
     /**
-     * Selects one node in the local site and one cloud node, then one node in each other site, and then any nodes until the target count is reached.
+     * Selects one node in the local site and one cloud node, then one node in each other site, and
+     * then any nodes until the target count is reached.
      */
-    private Collection<Neighbour> someOfAll(List<Neighbour> candidates, boolean hubsKnow) {
+    private Collection<Neighbour> chooseAcrossSites(List<Neighbour> candidates, boolean fromCloud) {
         var chosen = new LinkedHashSet<Neighbour>();
         candidates.stream()
-                .filter(each -> !isHub(each) && each.nearness().site().equals(site))
+                .filter(each -> !isCloudNode(each) && each.info().site().equals(site))
                 .findFirst()
                 .ifPresent(chosen::add);
-        if (!hubsKnow) {
-            candidates.stream().filter(FanOut::isHub).findFirst().ifPresent(chosen::add);
+        if (!fromCloud) {
+            candidates.stream().filter(FanOut::isCloudNode).findFirst().ifPresent(chosen::add);
         }
         var sites = new HashSet<String>();
         sites.add(site);
         for (var each : candidates) {
-            if (chosen.size() < targets && sites.add(each.nearness().site())) {
+            if (chosen.size() < targets && sites.add(each.info().site())) {
                 chosen.add(each);
             }
         }
@@ -88,7 +96,7 @@ record FanOut(int targets, int perSite, boolean hub, String site) {
         return chosen;
     }
 
-    private static boolean isHub(Neighbour neighbour) {
-        return neighbour.nearness().hub() || neighbour.holdsAll();
+    private static boolean isCloudNode(Neighbour neighbour) {
+        return neighbour.info().isConnectorOrAuthority() || neighbour.replicatesAll();
     }
 }

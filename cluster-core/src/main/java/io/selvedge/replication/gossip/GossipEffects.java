@@ -5,7 +5,7 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.Effect;
-import io.selvedge.replication.gossip.Gossip.Refused;
+import io.selvedge.replication.gossip.Gossip.Rejected;
 import io.selvedge.replication.gossip.Gossip.Stored;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
@@ -17,9 +17,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/**
- * Collects the effects of one gossip input and returns them in execution order.
- */
+/** Collects the effects of one gossip input and returns them in execution order. */
 final class GossipEffects {
     final Instant now;
     final long tick;
@@ -28,10 +26,11 @@ final class GossipEffects {
     final List<SignedRecord> dropped = new ArrayList<>();
     final List<Effect> others = new ArrayList<>();
     final List<Effect> sends = new ArrayList<>();
-    private final Map<Spread, Collection<Neighbour>> targets = new HashMap<>();
+    private final Map<TargetKey, Collection<Neighbour>> targets = new HashMap<>();
 
     /**
      * Creates an empty collector for one input.
+     *
      * @param tick the number of ticks so far
      */
     GossipEffects(Instant now, long tick, RandomGenerator random) {
@@ -40,30 +39,31 @@ final class GossipEffects {
         this.random = random;
     }
 
-    private record Spread(Scope scope, boolean urgent) {}
+    private record TargetKey(Scope scope, boolean urgent) {}
 
     /**
-     * Selects push targets once per scope and input, so that records of the same scope can share datagrams.
+     * Selects push targets once per scope and input, so that records of the same scope can share
+     * datagrams.
      */
     Collection<Neighbour> targets(
             Scope scope, boolean urgent, Supplier<Collection<Neighbour>> choice) {
-        return targets.computeIfAbsent(new Spread(scope, urgent), _ -> choice.get());
+        return targets.computeIfAbsent(new TargetKey(scope, urgent), _ -> choice.get());
     }
 
-    void refuse(Subject from, Refusal reason, String detail) {
-        others.add(new Refused(from, reason, detail));
+    void reject(Subject from, RejectionReason reason, String detail) {
+        others.add(new Rejected(from, reason, detail));
     }
 
-    List<Effect> effects() {
-        var effects = new ArrayList<Effect>();
+    List<Effect> toList() {
+        var ordered = new ArrayList<Effect>();
         if (!stored.isEmpty()) {
-            effects.add(new Stored(List.copyOf(stored)));
+            ordered.add(new Stored(List.copyOf(stored)));
         }
         if (!dropped.isEmpty()) {
-            effects.add(new Gossip.Dropped(List.copyOf(dropped)));
+            ordered.add(new Gossip.Dropped(List.copyOf(dropped)));
         }
-        effects.addAll(others);
-        effects.addAll(sends);
-        return effects;
+        ordered.addAll(others);
+        ordered.addAll(sends);
+        return ordered;
     }
 }

@@ -9,10 +9,12 @@ import java.time.Instant;
 
 /**
  * The timing and resource limits of the gossip protocol.
+ *
  * @param tick the interval between ticks
  * @param budgetBytes the bytes sent to one neighbour per tick; may be exceeded by one datagram
  * @param totalBytes the bytes sent to all neighbours per tick; may be exceeded by one datagram
- * @param maxQueuedSlots the capacity of each neighbour's push queue; anti-entropy delivers any overflow
+ * @param maxQueuedSlots the capacity of each neighbour's push queue; anti-entropy delivers any
+ *     overflow
  * @param maxAnnouncedScopes the number of scopes that one neighbour may announce
  * @param maxStoredBytes the total size of stored records above which new slots are rejected
  * @param fanOut the number of push targets on a node that does not replicate all scopes
@@ -23,12 +25,12 @@ public record GossipSettings(
         Duration tick,
         int budgetBytes,
         int totalBytes,
-        int waitingMax,
-        int announcedMax,
-        long heldBytesMax,
+        int maxQueuedSlots,
+        int maxAnnouncedScopes,
+        long maxStoredBytes,
         int fanOut,
         int pushPerSite,
-        int refusedMax) {
+        int maxRejectedRecords) {
     public static final GossipSettings DEFAULT =
             new GossipSettings(
                     Duration.ofMillis(500),
@@ -45,10 +47,10 @@ public record GossipSettings(
         if (tick.isNegative()
                 || tick.isZero()
                 || Math.min(budgetBytes, totalBytes) <= 0
-                || Math.min(waitingMax, announcedMax) <= 0
-                || heldBytesMax <= 0
+                || Math.min(maxQueuedSlots, maxAnnouncedScopes) <= 0
+                || maxStoredBytes <= 0
                 || Math.min(fanOut, pushPerSite) <= 0
-                || refusedMax <= 0) {
+                || maxRejectedRecords <= 0) {
             throw new IllegalArgumentException("all gossip settings must be positive");
         }
     }

@@ -11,12 +11,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded priority queue of the slots to push to one neighbour. It stores slot hashes rather than records, so that the latest version is always sent.
+ * A bounded priority queue of the slots to push to one neighbour. It stores slot hashes rather than
+ * records, so that the latest version is always sent.
  */
 final class PushQueue {
-    /**
-     * The priority of revocations, which are sent first.
-     */
+    /** The priority of revocations, which are sent first. */
     static final int MOST_URGENT = 0;
 
     static final int LEAST_URGENT = 6;
@@ -29,13 +28,12 @@ final class PushQueue {
         this.max = max;
     }
 
-    /**
-     * A queued slot, identified by its scope and hash.
-     */
-    record Waiting(Scope scope, Bytes slotHash) {}
+    /** A queued slot, identified by its scope and hash. */
+    record QueuedSlot(Scope scope, Bytes slotHash) {}
 
     /**
-     * Queues a slot unless it is already queued. Returns false if the queue is full, in which case anti-entropy delivers the record later.
+     * Queues a slot unless it is already queued. Returns false if the queue is full, in which case
+     * anti-entropy delivers the record later.
      */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
         var queue = waiting.get(urgency);
@@ -58,14 +56,15 @@ final class PushQueue {
     }
 
     /**
-     * Removes and returns the most urgent slot, or returns null if no slot is at least as urgent as {@code leastUrgent}.
+     * Removes and returns the most urgent slot, or returns null if no slot is at least as urgent as
+     * {@code leastUrgent}.
      */
-    @Nullable Waiting poll(int leastUrgent) {
+    @Nullable QueuedSlot poll(int leastUrgent) {
         while (!waiting.isEmpty() && waiting.firstKey() <= leastUrgent) {
             var first = waiting.firstEntry().getValue().pollFirstEntry();
             if (first != null) {
                 size--;
-                return new Waiting(first.getValue(), first.getKey());
+                return new QueuedSlot(first.getValue(), first.getKey());
             }
             waiting.pollFirstEntry();
         }
@@ -80,9 +79,7 @@ final class PushQueue {
         return size == 0;
     }
 
-    /**
-     * Returns the push priority of a record type. Lower values are sent first.
-     */
+    /** Returns the push priority of a record type. Lower values are sent first. */
     static int urgency(RecordType type) {
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation

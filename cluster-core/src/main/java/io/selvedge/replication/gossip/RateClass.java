@@ -4,37 +4,32 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Payload.NodeGrant;
 
-/**
- * Classifies nodes for gossip rate limits by how many other nodes they act for.
- */
+/** Classifies nodes for gossip rate limits by how many other nodes they act for. */
 public enum RateClass {
     EDGE,
-    /**
-     * A cloud agent, which replicates all scopes but publishes only records about itself.
-     */
+    /** A cloud agent, which replicates all scopes but publishes only records about itself. */
     AGENT,
-    /**
-     * A connector that does not host the authority. It publishes records about its edges.
-     */
+    /** A connector that does not host the authority. It publishes records about its edges. */
     CONNECTOR,
     /**
-     * A node that has the authority's key. It determines the workload and is exempt from the send limits for cloud nodes.
+     * A node that has the authority's key. It determines the workload and is exempt from the send
+     * limits for cloud nodes.
      */
     AUTHORITY;
 
     public static RateClass of(NodeGrant grant) {
-        if (grant.isHub()) {
+        if (grant.isConnectorOrAuthority()) {
             return grant.hasAuthority() ? AUTHORITY : CONNECTOR;
         }
         return grant.isEdge() ? EDGE : AGENT;
     }
 
-    public boolean isHub() {
+    public boolean isConnectorOrAuthority() {
         return this == CONNECTOR || this == AUTHORITY;
     }
 
     /** Returns whether the node throttles its traffic to cloud nodes, which enforce that rate. */
-    public boolean isPaced() {
+    public boolean isRateLimited() {
         return this != AUTHORITY;
     }
 }

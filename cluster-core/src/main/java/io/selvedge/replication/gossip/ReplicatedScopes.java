@@ -14,20 +14,20 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * Tracks the scopes that this node replicates: those that it subscribes to and those that it writes to.
+ * Tracks the scopes that this node replicates: those that it subscribes to and those that it writes
+ * to.
  */
 public final class ReplicatedScopes {
-    /**
-     * The fixed digest that a node announces when it replicates all scopes.
-     */
+    /** The fixed digest that a node announces when it replicates all scopes. */
     public static final Bytes ALL = Bytes.of("all keep".getBytes(StandardCharsets.US_ASCII));
 
     /**
-     * The maximum duration of the initial sync of a scope. Afterwards new records are forwarded even if no neighbour has confirmed matching digests.
+     * The maximum duration of the initial sync of a scope. Afterwards new records are forwarded
+     * even if no neighbour has confirmed matching digests.
      */
     private static final int CATCHING_UP_TICKS = 30;
 
-    private final TreeSet<Scope> own = new TreeSet<>();
+    private final TreeSet<Scope> written = new TreeSet<>();
     private Subscriptions subscriptions = Subscriptions.NONE;
     private ScopeHashes hashes = ScopeHashes.NONE;
     private final Map<Long, Long> catchingUp = new HashMap<>();
@@ -37,11 +37,12 @@ public final class ReplicatedScopes {
     }
 
     boolean covers(Scope scope) {
-        return subscriptions.covers(scope) || own.contains(scope);
+        return subscriptions.covers(scope) || written.contains(scope);
     }
 
     /**
-     * Returns the hashes of the replicated scopes. Meaningful only if the node does not replicate all scopes.
+     * Returns the hashes of the replicated scopes. Meaningful only if the node does not replicate
+     * all scopes.
      */
     ScopeHashes hashes() {
         return hashes;
@@ -53,11 +54,12 @@ public final class ReplicatedScopes {
 
     /**
      * Replaces the subscriptions and starts the initial sync of the added scopes.
+     *
      * @param tick the number of ticks so far
      */
-    void subscribe(Subscriptions wanted, long tick) {
+    void subscribe(Subscriptions next, long tick) {
         var before = hashes;
-        subscriptions = wanted;
+        subscriptions = next;
         rehash();
         catchingUp.keySet().removeIf(hash -> !hashes.contains(hash));
         for (int i = 0; i < hashes.size(); i++) {
@@ -68,7 +70,9 @@ public final class ReplicatedScopes {
     }
 
     /**
-     * Returns whether the scope is in its initial sync, during which received records are not forwarded because the neighbours already have them. Always false on a node that replicates all scopes, because other nodes rely on it.
+     * Returns whether the scope is in its initial sync, during which received records are not
+     * forwarded because the neighbours already have them. Always false on a node that replicates
+     * all scopes, because other nodes rely on it.
      */
     boolean isCatchingUp(long scopeHash, long tick) {
         var until = catchingUp.get(scopeHash);
@@ -85,8 +89,8 @@ public final class ReplicatedScopes {
     /**
      * Adds a scope that this node writes to. Returns true if the node had not written to it before.
      */
-    boolean write(Scope scope) {
-        boolean added = own.add(scope);
+    boolean addWritten(Scope scope) {
+        boolean added = written.add(scope);
         if (added) {
             rehash();
         }
@@ -95,7 +99,7 @@ public final class ReplicatedScopes {
 
     private void rehash() {
         Collection<Scope> scopes = new TreeSet<>(subscriptions.scopes());
-        scopes.addAll(own);
+        scopes.addAll(written);
         hashes = ScopeHashes.of(scopes);
     }
 }

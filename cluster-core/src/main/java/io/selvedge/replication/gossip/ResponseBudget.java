@@ -6,61 +6,60 @@ import io.selvedge.ratelimit.FloodLimits;
 import java.time.Instant;
 
 /**
- * Limits the bytes sent to a neighbour in response to its requests. To catch up, a neighbour may fetch all the records that it replicates at full speed, and fetch them once more to cover losses. Beyond that it is throttled to a low rate. Not thread-safe.
+ * Limits the bytes sent to a neighbour in response to its requests. To catch up, a neighbour may
+ * fetch all the records that it replicates at full speed, and fetch them once more to cover losses.
+ * Beyond that it is throttled to a low rate. Not thread-safe.
  */
 final class ResponseBudget {
     /**
-     * The base refill rate: 12 datagrams per second. In addition, the size of the neighbour's records is refilled every ten minutes.
+     * The base refill rate: 12 datagrams per second. In addition, the size of the neighbour's
+     * records is refilled every ten minutes.
      */
-    private static final long TRICKLE = FloodLimits.RESPONSE_BYTES.tokens();
+    private static final long BASE_REFILL_RATE = FloodLimits.RESPONSE_BYTES.tokens();
 
-    private static final long SHARE_SECONDS = 600;
+    private static final long REFILL_SECONDS = 600;
 
-    /**
-     * The minimum budget, which lets even a neighbour with few records run comparisons.
-     */
-    private static final long SLACK = FloodLimits.RESPONSE_BYTES.burst();
+    /** The minimum budget, which lets even a neighbour with few records run comparisons. */
+    private static final long MIN_BUDGET = FloodLimits.RESPONSE_BYTES.burst();
 
-    private long owed;
+    private long spent;
     private long share;
-    private long forgivenAt;
+    private long refilledAt;
 
     /**
-     * Charges one datagram, or one slot that may need its own datagram, with the given size of records.
+     * Charges one datagram, or one slot that may need its own datagram, with the given size of
+     * records.
      */
-    void add(int recordBytes) {
-        owed += SignedDatagram.COST_MIN + recordBytes;
+    void charge(int recordBytes) {
+        spent += SignedDatagram.COST_MIN + recordBytes;
     }
 
     /**
-     * Sizes the budget by the number and total size of the records that the neighbour may replicate.
+     * Sizes the budget by the number and total size of the records that the neighbour may
+     * replicate.
      */
     void share(long records, long bytes) {
         share = records * SignedDatagram.COST_MIN + bytes;
     }
 
-    /**
-     * Returns whether any budget remains for responding to the neighbour.
-     */
-    boolean isBearable(Instant now) {
-        return left(now) > 0;
+    /** Returns whether any budget remains for responding to the neighbour. */
+    boolean isAvailable(Instant now) {
+        return remaining(now) > 0;
     }
 
-    /**
-     * Returns whether enough budget remains for a sync phase and the phases after it.
-     */
-    boolean affords(SyncPhase step, Instant now) {
-        return left(now) > step.reserve(SLACK);
+    /** Returns whether enough budget remains for a sync phase and the phases after it. */
+    boolean hasBudgetFor(SyncPhase phase, Instant now) {
+        return remaining(now) > phase.reserve(MIN_BUDGET);
     }
 
-    boolean isForgiven(Instant now) {
-        return left(now) == SLACK + 2 * share;
+    boolean isFull(Instant now) {
+        return remaining(now) == MIN_BUDGET + 2 * share;
     }
 
-    private long left(Instant now) {
-        long millis = Math.clamp(now.toEpochMilli() - forgivenAt, 0, 2_000 * SHARE_SECONDS);
-        owed = Math.max(0, owed - millis * (TRICKLE + share / SHARE_SECONDS) / 1_000);
-        forgivenAt = now.toEpochMilli();
-        return SLACK + 2 * share - owed;
+    private long remaining(Instant now) {
+        long millis = Math.clamp(now.toEpochMilli() - refilledAt, 0, 2_000 * REFILL_SECONDS);
+        spent = Math.max(0, spent - millis * (BASE_REFILL_RATE + share / REFILL_SECONDS) / 1_000);
+        refilledAt = now.toEpochMilli();
+        return MIN_BUDGET + 2 * share - spent;
     }
 }

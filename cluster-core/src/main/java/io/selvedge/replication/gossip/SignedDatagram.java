@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A gossip message in an {@link Envelope} that the sending node has signed.
+ *
  * <p>There is no replay protection, because every gossip message is safe to receive twice or late.
  */
 public final class SignedDatagram {
-    /**
-     * The maximum number of bytes that the envelope adds to an encoded message.
-     */
+    /** The maximum number of bytes that the envelope adds to an encoded message. */
     public static final int OVERHEAD = Envelope.OVERHEAD;
 
     /**
-     * The minimum size in bytes that rate limits charge per datagram, because even a small datagram must be signed and verified.
+     * The minimum size in bytes that rate limits charge per datagram, because even a small datagram
+     * must be signed and verified.
      */
     public static final int COST_MIN = 1_024;
 
@@ -38,11 +38,9 @@ public final class SignedDatagram {
         this.envelope = envelope;
     }
 
-    /**
-     * Encodes and signs a message, and returns the datagram to send.
-     */
-    public static Bytes seal(Signer sender, GossipMessage message) {
-        return Envelope.seal(Envelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
+    /** Encodes and signs a message, and returns the datagram to send. */
+    public static Bytes sign(Signer sender, GossipMessage message) {
+        return Envelope.sign(Envelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
     }
 
     public static SignedDatagram parse(Bytes datagram) throws MalformedRecord {
@@ -53,21 +51,20 @@ public final class SignedDatagram {
         return envelope.sender();
     }
 
-    /**
-     * Verifies the signature and decodes the message. Returns null if the signature is invalid.
-     */
+    /** Verifies the signature and decodes the message. Returns null if the signature is invalid. */
     public @Nullable GossipMessage message(Verifier verifier) throws MalformedRecord {
         var body = envelope.open(verifier);
         return body == null ? null : GossipCodec.decode(body);
     }
 
     /**
-     * Returns whether a datagram appears to contain a summary, which starts an exchange. Does not verify the signature or decode the message.
+     * Returns whether a datagram appears to contain a summary, which starts an exchange. Does not
+     * verify the signature or decode the message.
      */
-    public static boolean seemsToOpen(Bytes datagram) {
+    public static boolean looksLikeSummary(Bytes datagram) {
         try {
-            return GossipCodec.seemsSummary(GossipCodec.decodeDatagram(datagram).body());
-        } catch (MalformedRecord garbage) {
+            return GossipCodec.looksLikeSummary(GossipCodec.decodeDatagram(datagram).body());
+        } catch (MalformedRecord malformed) {
             return false;
         }
     }

@@ -3,20 +3,16 @@
 package io.selvedge.replication.gossip;
 
 /**
- * The phases of an anti-entropy comparison. Each phase reserves part of a neighbour's CPU and send budgets for the later phases. Otherwise two nodes with many differences would spend their budgets on the early phases and never transfer a record.
+ * The phases of an anti-entropy comparison. Each phase reserves part of a neighbour's CPU and send
+ * budgets for the later phases. Otherwise two nodes with many differences would spend their budgets
+ * on the early phases and never transfer a record.
  */
 enum SyncPhase {
-    /**
-     * Finds the scopes that differ.
-     */
+    /** Finds the scopes that differ. */
     SCOPES(4),
-    /**
-     * Finds the hash buckets that differ within a scope.
-     */
+    /** Finds the hash buckets that differ within a scope. */
     BUCKETS(3),
-    /**
-     * Finds the slots that differ.
-     */
+    /** Finds the slots that differ. */
     SLOTS(1);
 
     private final int eighths;
@@ -25,10 +21,8 @@ enum SyncPhase {
         this.eighths = eighths;
     }
 
-    /**
-     * Returns the part of a budget that must remain for this phase to run.
-     */
-    long reserve(long whole) {
-        return whole * eighths / 8;
+    /** Returns the part of a budget that must remain for this phase to run. */
+    long reserve(long budget) {
+        return budget * eighths / 8;
     }
 }

@@ -17,85 +17,94 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the storage and rate quotas of record writers. Each unknown writer gets {@link Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@value #MAX_UNKNOWN_BYTES} bytes. Stored records are never evicted to make room.
+ * Enforces the storage and rate quotas of record writers. Each unknown writer gets {@link
+ * Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@value
+ * #MAX_UNKNOWN_BYTES} bytes. Stored records are never evicted to make room.
  */
 final class WriterQuotas {
     private final RecordSet records;
-    private final Map<Allowed, TokenBucket> rates = new HashMap<>();
-    private Function<RecordKey, @Nullable Quota> known = _ -> null;
-    private final TokenBucket strangersRate = new TokenBucket(Quota.STRANGER.rate(), Instant.EPOCH);
-    private long strangersBytes;
-    private long counted = -1;
+    private final Map<RateKey, TokenBucket> rates = new HashMap<>();
+    private Function<RecordKey, @Nullable Quota> quotaOf = _ -> null;
+    private final TokenBucket unknownRate =
+            new TokenBucket(Quota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
+    private long unknownBytes;
+    private long countedRevision = -1;
 
     /**
-     * The key of a rate limiter. It includes the quota, because a node that becomes a connector has the same key but a new rate.
+     * The key of a rate limiter. It includes the quota, because a node that becomes a connector has
+     * the same key but a new rate.
      */
-    private record Allowed(RecordKey writer, Quota quota) {}
+    private record RateKey(RecordKey writer, Quota quota) {}
 
     WriterQuotas(RecordSet records) {
         this.records = records;
     }
 
-    void become(Function<RecordKey, @Nullable Quota> quotas) {
-        known = quotas;
-        counted = -1;
+    void update(Function<RecordKey, @Nullable Quota> quotas) {
+        quotaOf = quotas;
+        countedRevision = -1;
         rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
     }
 
     /**
-     * Returns the reason why a record exceeds its writer's quota, or null if it does not. Does not charge the quota.
+     * Returns the reason why a record exceeds its writer's quota, or null if it does not. Does not
+     * charge the quota.
      */
-    @Nullable Refusal refusal(SignedRecord record, @Nullable SlotRecords held, Instant now) {
+    @Nullable RejectionReason check(
+            SignedRecord record, @Nullable SlotRecords stored, Instant now) {
         var writer = record.header().writer();
-        var own = known.apply(writer);
-        var quota = own == null ? Quota.STRANGER : own;
-        var share = records.share(writer);
-        long grows = record.size();
-        if (held != null && !held.version().equals(record.version())) {
-            grows -= held.bytes();
+        var assigned = quotaOf.apply(writer);
+        var quota = assigned == null ? Quota.UNKNOWN_WRITER : assigned;
+        var usage = records.usage(writer);
+        long growth = record.size();
+        if (stored != null && !stored.version().equals(record.version())) {
+            growth -= stored.bytes();
         }
-        if (share.bytes() + grows > quota.bytesMax()
-                || (held == null && share.records() >= quota.recordsMax())
-                || (own == null
-                        && strangersBytes() + grows > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
-            return Refusal.FULL;
+        if (usage.bytes() + growth > quota.bytesMax()
+                || (stored == null && usage.records() >= quota.recordsMax())
+                || (assigned == null
+                        && unknownBytes() + growth > FloodLimits.MAX_UNKNOWN_WRITER_BYTES)) {
+            return RejectionReason.FULL;
         }
-        return rate(writer, own, now).isEmpty(now) ? Refusal.RATE : null;
+        return rate(writer, assigned, now).isEmpty(now) ? RejectionReason.RATE : null;
     }
 
     /**
-     * Returns whether the writer is an authority. Its records are accepted even if the store is full, so that a full store cannot block a revocation.
+     * Returns whether the writer is an authority. Its records are accepted even if the store is
+     * full, so that a full store cannot block a revocation.
      */
     boolean isAuthority(RecordKey writer) {
-        return Quota.AUTHORITY.equals(known.apply(writer));
+        return Quota.AUTHORITY.equals(quotaOf.apply(writer));
     }
 
     /**
-     * Charges an accepted record to its writer's rate limit. A replacement costs two tokens, because the storage quota does not limit replacements.
+     * Charges an accepted record to its writer's rate limit. A replacement costs two tokens,
+     * because the storage quota does not limit replacements.
      */
-    void spend(RecordKey writer, boolean replaces, Instant now) {
-        rate(writer, known.apply(writer), now).take(replaces ? 2 : 1);
+    void charge(RecordKey writer, boolean replaces, Instant now) {
+        rate(writer, quotaOf.apply(writer), now).take(replaces ? 2 : 1);
     }
 
-    private TokenBucket rate(RecordKey writer, @Nullable Quota own, Instant now) {
-        return own == null
-                ? strangersRate
+    private TokenBucket rate(RecordKey writer, @Nullable Quota assigned, Instant now) {
+        return assigned == null
+                ? unknownRate
                 : rates.computeIfAbsent(
-                        new Allowed(writer, own), _ -> new TokenBucket(own.rate(), now));
+                        new RateKey(writer, assigned), _ -> new TokenBucket(assigned.rate(), now));
     }
 
     /**
-     * Returns the total size of the records from unknown writers. The value is cached until the records change, so that flooding a full store is cheap to reject.
+     * Returns the total size of the records from unknown writers. The value is cached until the
+     * records change, so that flooding a full store is cheap to reject.
      */
-    private long strangersBytes() {
-        if (counted != records.revision()) {
-            strangersBytes =
-                    records.shares().stream()
-                            .filter(share -> known.apply(share.writer()) == null)
-                            .mapToLong(WriterUsage.Share::bytes)
+    private long unknownBytes() {
+        if (countedRevision != records.revision()) {
+            unknownBytes =
+                    records.usages().stream()
+                            .filter(usage -> quotaOf.apply(usage.writer()) == null)
+                            .mapToLong(WriterUsage.Usage::bytes)
                             .sum();
-            counted = records.revision();
+            countedRevision = records.revision();
         }
-        return strangersBytes;
+        return unknownBytes;
     }
 }

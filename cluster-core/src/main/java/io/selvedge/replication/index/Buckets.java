@@ -13,15 +13,17 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Groups items into buckets by the leading bits of their hashes. Comparing one 8-byte digest per bucket locates the differences between two large sets.
+ * Groups items into buckets by the leading bits of their hashes. Comparing one 8-byte digest per
+ * bucket locates the differences between two large sets.
  */
 public final class Buckets {
-    private static final int ITEMS = 8;
+    private static final int ITEMS_PER_BUCKET = 8;
 
     private Buckets() {}
 
     /**
-     * A range of 64-bit hash prefixes that covers consecutive buckets. {@code after} is exclusive, {@code upTo} is inclusive, and null means unbounded.
+     * A range of 64-bit hash prefixes that covers consecutive buckets. {@code after} is exclusive,
+     * {@code upTo} is inclusive, and null means unbounded.
      */
     public record Range(@Nullable Long after, @Nullable Long upTo) {
         public static final Range ALL = new Range(null, null);
@@ -31,9 +33,7 @@ public final class Buckets {
                     && (upTo == null || Long.compareUnsigned(hash, upTo) <= 0);
         }
 
-        /**
-         * Returns the exclusive lower bound as a 16-byte slot hash, or null if unbounded.
-         */
+        /** Returns the exclusive lower bound as a 16-byte slot hash, or null if unbounded. */
         public @Nullable Bytes slotAfter() {
             return bound(after);
         }
@@ -47,48 +47,48 @@ public final class Buckets {
         }
     }
 
-    /**
-     * Returns the number of hash bits that yields about eight items per bucket.
-     */
-    public static int bits(int things) {
+    /** Returns the number of hash bits that yields about eight items per bucket. */
+    public static int bits(int items) {
         int bits = 0;
-        while (bits < GossipMessage.Buckets.BITS_MAX && things > ITEMS << bits) {
+        while (bits < GossipMessage.Buckets.BITS_MAX && items > ITEMS_PER_BUCKET << bits) {
             bits++;
         }
         return bits;
     }
 
     /**
-     * Returns the digest of each bucket, or 0 for an empty bucket. The items must be sorted by hash.
+     * Returns the digest of each bucket, or 0 for an empty bucket. The items must be sorted by
+     * hash.
      */
     public static <T> long[] digests(
-            int bits, Iterable<T> things, ToLongFunction<T> hash, Function<T, byte[]> digested) {
+            int bits, Iterable<T> items, ToLongFunction<T> hash, Function<T, byte[]> digestInput) {
         var digests = new long[1 << bits];
         var sum = Digests.sha256();
         int current = -1;
-        for (var thing : things) {
-            int bucket = bits == 0 ? 0 : (int) (hash.applyAsLong(thing) >>> (Long.SIZE - bits));
+        for (var item : items) {
+            int bucket = bits == 0 ? 0 : (int) (hash.applyAsLong(item) >>> (Long.SIZE - bits));
             if (bucket != current && current >= 0) {
-                digests[current] = Sha256.shortened(sum).longAt(0);
+                digests[current] = Sha256.truncated(sum).longAt(0);
             }
             current = bucket;
-            sum.update(digested.apply(thing));
+            sum.update(digestInput.apply(item));
         }
         if (current >= 0) {
-            digests[current] = Sha256.shortened(sum).longAt(0);
+            digests[current] = Sha256.truncated(sum).longAt(0);
         }
         return digests;
     }
 
     /**
-     * Returns the hash ranges in which the local bucket digests differ from {@code remote}, whose first digest belongs to bucket {@code first}.
+     * Returns the hash ranges in which the local bucket digests differ from {@code remote}, whose
+     * first digest belongs to bucket {@code first}.
      */
-    public static List<Range> differing(int bits, long[] ours, int first, Bytes theirs) {
+    public static List<Range> differing(int bits, long[] local, int first, Bytes remote) {
         var ranges = new ArrayList<Range>();
-        int count = theirs.size() / Long.BYTES;
+        int count = remote.size() / Long.BYTES;
         int start = -1;
         for (int i = 0; i <= count; i++) {
-            boolean differs = i < count && ours[first + i] != theirs.longAt(i * Long.BYTES);
+            boolean differs = i < count && local[first + i] != remote.longAt(i * Long.BYTES);
             if (differs && start < 0) {
                 start = first + i;
             } else if (!differs && start >= 0) {
@@ -100,7 +100,8 @@ public final class Buckets {
     }
 
     /**
-     * Returns the hash range of the buckets from {@code from} (inclusive) to {@code to} (exclusive).
+     * Returns the hash range of the buckets from {@code from} (inclusive) to {@code to}
+     * (exclusive).
      */
     public static Range range(int bits, int from, int to) {
         @Nullable Long after = from == 0 ? null : ((long) from << (Long.SIZE - bits)) - 1;

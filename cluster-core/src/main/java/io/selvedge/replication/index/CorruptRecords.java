@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the slots whose records were corrupt on disk, with their last known versions. Until such a slot is repaired, older versions are rejected, so that corruption cannot roll a record back.
+ * Tracks the slots whose records were corrupt on disk, with their last known versions. Until such a
+ * slot is repaired, older versions are rejected, so that corruption cannot roll a record back.
  */
 final class CorruptRecords {
     private final Map<Scope, TreeMap<Bytes, Version>> versions = new HashMap<>();
@@ -22,22 +23,18 @@ final class CorruptRecords {
         versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
     }
 
-    /**
-     * Returns a read-only view of the versions lost in a scope, by slot hash.
-     */
+    /** Returns a read-only view of the versions lost in a scope, by slot hash. */
     Map<Bytes, Version> of(Scope scope) {
         return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
     }
 
-    /**
-     * Returns whether the record is older than the version that was lost from its slot.
-     */
-    boolean outweigh(SignedRecord record) {
+    /** Returns whether the record is older than the version that was lost from its slot. */
+    boolean supersedes(SignedRecord record) {
         var lost = of(record.scope()).get(record.slotHash());
         return lost != null && record.version().compareTo(lost) < 0;
     }
 
-    void madeGood(Scope scope, Bytes slotHash) {
+    void markRepaired(Scope scope, Bytes slotHash) {
         var lost = versions.get(scope);
         if (lost != null && lost.remove(slotHash) != null && lost.isEmpty()) {
             versions.remove(scope);

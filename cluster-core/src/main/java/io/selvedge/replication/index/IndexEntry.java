@@ -9,7 +9,9 @@ import io.selvedge.replication.record.SignedRecord;
 import java.nio.ByteBuffer;
 
 /**
- * The metadata that the index stores for one record. It is sufficient for merging and comparing records without reading their bodies.
+ * The metadata that the index stores for one record. It is sufficient for merging and comparing
+ * records without reading their bodies.
+ *
  * @param hash the {@link SignedRecord#hash}, which is used to look up the body
  * @param size the {@link SignedRecord#size}
  */
@@ -29,11 +31,12 @@ public record IndexEntry(
     }
 
     /**
-     * Returns this entry with the given instance of its writer key, so that entries share one key object.
+     * Returns this entry with the given instance of its writer key, so that entries share one key
+     * object.
      */
     @SuppressWarnings("ReferenceEquality") // the purpose is to replace an equal but distinct key
-                                           // object
-    IndexEntry sharing(RecordKey key) {
+    // object
+    IndexEntry withSharedKey(RecordKey key) {
         return key == writer
                 ? this
                 : new IndexEntry(slotHash, hash, key, epoch, sequence, type, size);
@@ -48,14 +51,15 @@ public record IndexEntry(
         return byEpoch != 0 ? byEpoch : Long.compare(sequence, other.sequence);
     }
 
-    boolean isOf(SignedRecord record) {
+    boolean matches(SignedRecord record) {
         return hash.equals(record.hash());
     }
 
     /**
-     * Returns the bytes that this entry contributes to a digest: its slot hash, version and record hash.
+     * Returns the bytes that this entry contributes to a digest: its slot hash, version and record
+     * hash.
      */
-    byte[] digested() {
+    byte[] digestInput() {
         return ByteBuffer.allocate(slotHash.size() + 16 + hash.size())
                 .put(slotHash.toArray())
                 .putLong(epoch)
@@ -64,9 +68,7 @@ public record IndexEntry(
                 .array();
     }
 
-    /**
-     * Orders entries by slot hash, and within a slot by descending record hash.
-     */
+    /** Orders entries by slot hash, and within a slot by descending record hash. */
     @Override
     public int compareTo(IndexEntry other) {
         int bySlot = slotHash.compareTo(other.slotHash);

@@ -28,19 +28,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative and idempotent, so the same records always produce the same set.
- * <p>Each slot stores its highest version. If a writer signs different records with the same version (<em>equivocation</em>), the slot stores the two with the highest hashes as evidence, which replicates like any other record. The slot is then not trusted until a higher version arrives.
- * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
+ * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative
+ * and idempotent, so the same records always produce the same set.
+ *
+ * <p>Each slot stores its highest version. If a writer signs different records with the same
+ * version (<em>equivocation</em>), the slot stores the two with the highest hashes as evidence,
+ * which replicates like any other record. The slot is then not trusted until a higher version
+ * arrives.
+ *
+ * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify
+ * signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
  */
 public final class RecordSet {
-    /**
-     * The digest of a scope that has no records.
-     */
-    public static final Bytes EMPTY_DIGEST = Sha256.shortened(Digests.sha256());
+    /** The digest of a scope that has no records. */
+    public static final Bytes EMPTY_DIGEST = Sha256.truncated(Digests.sha256());
 
-    /**
-     * Orders the records of one scope by slot.
-     */
+    /** Orders the records of one scope by slot. */
     private static final Comparator<SignedRecord> BY_SLOT =
             Comparator.comparing((SignedRecord record) -> record.header().type())
                     .thenComparing(record -> record.header().subject())
@@ -50,45 +53,34 @@ public final class RecordSet {
     private final @Nullable RecordBodies bodies;
     private final ScopeIndexes indexes;
     private final WriterUsage writers;
-    private Map<Bytes, SignedRecord> unsettled = new HashMap<>();
+    private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
     private final CorruptRecords losses;
     private final Map<Bytes, Scope> unreadable = new HashMap<>();
     private long revision;
     private int size;
     private long bytes;
 
-    /**
-     * The result of merging a record into the set.
-     */
-    public enum Merged {
-        /**
-         * The record was stored and replaced any older version.
-         */
+    /** The result of merging a record into the set. */
+    public enum MergeResult {
+        /** The record was stored and replaced any older version. */
         ACCEPTED,
-        /**
-         * The record was already stored.
-         */
+        /** The record was already stored. */
         ALREADY_KNOWN,
         /**
-         * The record was stored as evidence that its writer signed conflicting records with the same version.
+         * The record was stored as evidence that its writer signed conflicting records with the
+         * same version.
          */
         EQUIVOCATION,
-        /**
-         * The record was ignored, because the records in its slot take precedence.
-         */
+        /** The record was ignored, because the records in its slot take precedence. */
         SUPERSEDED
     }
 
-    /**
-     * Creates an empty set that stores all record bodies on the heap.
-     */
+    /** Creates an empty set that stores all record bodies on the heap. */
     public RecordSet() {
         this(null, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
     }
 
-    /**
-     * Creates an empty set that reads evicted record bodies from the given storage.
-     */
+    /** Creates an empty set that reads evicted record bodies from the given storage. */
     public RecordSet(RecordBodies bodies) {
         this(bodies, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
     }
@@ -104,9 +96,7 @@ public final class RecordSet {
         this.losses = losses;
     }
 
-    /**
-     * Creates an in-memory set that contains the given records.
-     */
+    /** Creates an in-memory set that contains the given records. */
     public RecordSet(Collection<SignedRecord> records) {
         this();
         records.forEach(this::merge);
@@ -115,34 +105,32 @@ public final class RecordSet {
     private RecordSet(RecordSet other) {
         this(other.bodies, other.indexes.copy(), other.writers.copy(), other.losses.copy());
         unreadable.putAll(other.unreadable);
-        unsettled.putAll(other.unsettled);
+        bodiesOnHeap.putAll(other.bodiesOnHeap);
         size = other.size;
         bytes = other.bytes;
     }
 
-    /**
-     * Returns the result that {@link #merge} would have, without modifying the set.
-     */
-    public Merged judge(SignedRecord record) {
-        return judge(entry(record.scope(), record.slotHash()), record);
+    /** Returns the result that {@link #merge} would have, without modifying the set. */
+    public MergeResult previewMerge(SignedRecord record) {
+        return previewMerge(entry(record.scope(), record.slotHash()), record);
     }
 
-    private Merged judge(@Nullable SlotRecords entry, SignedRecord record) {
-        if (losses.outweigh(record)) {
-            return Merged.SUPERSEDED;
+    private MergeResult previewMerge(@Nullable SlotRecords entry, SignedRecord record) {
+        if (losses.supersedes(record)) {
+            return MergeResult.SUPERSEDED;
         }
-        return entry == null ? Merged.ACCEPTED : entry.judge(IndexEntry.of(record));
+        return entry == null ? MergeResult.ACCEPTED : entry.previewMerge(IndexEntry.of(record));
     }
 
-    public Merged merge(SignedRecord record) {
-        var card = IndexEntry.of(record);
+    public MergeResult merge(SignedRecord record) {
+        var indexed = IndexEntry.of(record);
         var entry = entry(record.scope(), record.slotHash());
-        var merged = judge(entry, record);
+        var merged = previewMerge(entry, record);
         switch (merged) {
-            case ACCEPTED -> replace(entry, SlotRecords.of(card), record);
+            case ACCEPTED -> replace(entry, SlotRecords.of(indexed), record);
             case EQUIVOCATION -> {
-                var held = Objects.requireNonNull(entry);
-                replace(held, held.with(card), record);
+                var stored = Objects.requireNonNull(entry);
+                replace(stored, stored.with(indexed), record);
             }
             case ALREADY_KNOWN, SUPERSEDED -> {}
         }
@@ -150,11 +138,12 @@ public final class RecordSet {
     }
 
     /**
-     * Evicts record bodies from the heap. Call this only when all records can be read through {@link RecordBodies}. Has no effect on an in-memory set.
+     * Evicts record bodies from the heap. Call this only when all records can be read through
+     * {@link RecordBodies}. Has no effect on an in-memory set.
      */
-    public void settle() {
-        if (bodies != null && !unsettled.isEmpty()) {
-            unsettled = new HashMap<>();
+    public void evictBodies() {
+        if (bodies != null && !bodiesOnHeap.isEmpty()) {
+            bodiesOnHeap = new HashMap<>();
         }
     }
 
@@ -162,25 +151,22 @@ public final class RecordSet {
         return new RecordSet(this);
     }
 
-    /**
-     * Returns all records in slot order, including both records of an equivocation.
-     */
+    /** Returns all records in slot order, including both records of an equivocation. */
     public List<SignedRecord> records() {
         return scopes().stream().flatMap(scope -> records(scope).stream()).toList();
     }
 
-    /**
-     * Returns the records of one scope in slot order.
-     */
+    /** Returns the records of one scope in slot order. */
     public List<SignedRecord> records(Scope scope) {
         return read(scope, _ -> true).toList();
     }
 
     /**
-     * Returns the records of a scope whose types are subject to garbage collection. Does not read the bodies of other records.
+     * Returns the records of a scope whose types are subject to garbage collection. Does not read
+     * the bodies of other records.
      */
-    public Stream<SignedRecord> mortals(Scope scope) {
-        return read(scope, card -> !RecordGcRules.areImmortal(new RecordType(card.type())));
+    public Stream<SignedRecord> gcCandidates(Scope scope) {
+        return read(scope, indexed -> !RecordGcRules.isPermanent(new RecordType(indexed.type())));
     }
 
     /**
@@ -190,74 +176,69 @@ public final class RecordSet {
         return records(slot.scope(), Sha256.of(slot));
     }
 
-    /**
-     * Returns the records of one writer, without reading the bodies of other records.
-     */
+    /** Returns the records of one writer, without reading the bodies of other records. */
     public List<SignedRecord> recordsOf(RecordKey writer) {
         if (writers.of(writer).records() == 0) {
             return List.of();
         }
         return scopes().stream()
-                .flatMap(scope -> read(scope, card -> card.writer().equals(writer)))
+                .flatMap(scope -> read(scope, indexed -> indexed.writer().equals(writer)))
                 .toList();
     }
 
     /**
-     * Returns the highest stored version from a writer, or null if there is none. Does not read record bodies.
+     * Returns the highest stored version from a writer, or null if there is none. Does not read
+     * record bodies.
      */
-    public @Nullable Version highestOf(RecordKey writer) {
+    public @Nullable Version highestVersion(RecordKey writer) {
         if (writers.of(writer).records() == 0) {
             return null;
         }
         return indexes.all().stream()
-                .flatMap(index -> index.cards().stream())
-                .filter(card -> card.writer().equals(writer))
+                .flatMap(index -> index.indexEntries().stream())
+                .filter(indexed -> indexed.writer().equals(writer))
                 .map(IndexEntry::version)
                 .max(Comparator.naturalOrder())
                 .orElse(null);
     }
 
-    /**
-     * Returns a live view of the storage usage of each writer that has records.
-     */
-    public Collection<WriterUsage.Share> shares() {
+    /** Returns a live view of the storage usage of each writer that has records. */
+    public Collection<WriterUsage.Usage> usages() {
         return writers.all();
     }
 
-    public WriterUsage.Share share(RecordKey writer) {
+    public WriterUsage.Usage usage(RecordKey writer) {
         return writers.of(writer);
     }
 
     /**
-     * Returns the decoded records in slot order. Omits unknown types, and equivocations other than revocations.
+     * Returns the decoded records in slot order. Omits unknown types, and equivocations other than
+     * revocations.
      */
-    public List<DecodedRecord> statements() {
-        return scopes().stream().flatMap(scope -> statements(scope).stream()).toList();
+    public List<DecodedRecord> decoded() {
+        return scopes().stream().flatMap(scope -> decoded(scope).stream()).toList();
     }
 
-    /**
-     * Returns the decoded records of one scope, filtered as in {@link #decoded()}.
-     */
-    public List<DecodedRecord> statements(Scope scope) {
+    /** Returns the decoded records of one scope, filtered as in {@link #decoded()}. */
+    public List<DecodedRecord> decoded(Scope scope) {
         return entries(scope, null, null).stream()
                 .filter(entry -> !entry.isEquivocation() || isRevocation(entry))
-                .flatMap(entry -> entry.cards().stream())
-                .flatMap(card -> body(scope, card).stream())
+                .flatMap(entry -> entry.entries().stream())
+                .flatMap(indexed -> body(scope, indexed).stream())
                 .sorted(BY_SLOT)
-                .flatMap(record -> Revocations.statement(record).stream())
+                .flatMap(record -> Revocations.decode(record).stream())
                 .toList();
     }
 
     /**
-     * Returns whether a slot contains revocations. Conflicting revocations with the same version both take effect.
+     * Returns whether a slot contains revocations. Conflicting revocations with the same version
+     * both take effect.
      */
     private static boolean isRevocation(SlotRecords entry) {
         return entry.highest().type() == RecordType.REVOCATION.number();
     }
 
-    /**
-     * Returns the slots in which a writer signed conflicting records with the same version.
-     */
+    /** Returns the slots in which a writer signed conflicting records with the same version. */
     public SortedSet<Slot> equivocations() {
         var slots = new TreeSet<Slot>();
         for (var index : indexes.all()) {
@@ -269,48 +250,40 @@ public final class RecordSet {
         return slots;
     }
 
-    /**
-     * Returns the scopes that contain at least one record.
-     */
+    /** Returns the scopes that contain at least one record. */
     public SortedSet<Scope> scopes() {
         return indexes.scopes();
     }
 
-    /**
-     * Returns the digest of all records in a scope. Equal digests imply equal records.
-     */
+    /** Returns the digest of all records in a scope. Equal digests imply equal records. */
     public Bytes digest(Scope scope) {
         var index = indexes.get(scope);
         return index == null ? EMPTY_DIGEST : index.digest();
     }
 
-    /**
-     * Returns the number of stored records.
-     */
+    /** Returns the number of stored records. */
     public int size() {
         return size;
     }
 
-    /**
-     * Returns the total size of the stored records in bytes.
-     */
+    /** Returns the total size of the stored records in bytes. */
     public long bytes() {
         return bytes;
     }
 
-    /**
-     * Returns a counter that increases whenever the stored records change.
-     */
+    /** Returns a counter that increases whenever the stored records change. */
     public long revision() {
         return revision;
     }
 
     /**
-     * Removes exactly this record, never another version in its slot. Returns true if it was stored.
+     * Removes exactly this record, never another version in its slot. Returns true if it was
+     * stored.
      */
     public boolean remove(SignedRecord record) {
         var entry = entry(record.scope(), record.slotHash());
-        if (entry == null || entry.cards().stream().noneMatch(card -> card.isOf(record))) {
+        if (entry == null
+                || entry.entries().stream().noneMatch(indexed -> indexed.matches(record))) {
             return false;
         }
         replace(entry, entry.without(IndexEntry.of(record)), record);
@@ -318,7 +291,9 @@ public final class RecordSet {
     }
 
     /**
-     * Removes the slots whose bodies were found unreadable since the last call, so that anti-entropy fetches them again. Their versions remain available from {@link #losses}.
+     * Removes the slots whose bodies were found unreadable since the last call, so that
+     * anti-entropy fetches them again. Their versions remain available from {@link #losses}.
+     *
      * @return the scopes of the removed slots
      */
     public Set<Scope> dropUnreadable() {
@@ -332,9 +307,9 @@ public final class RecordSet {
             var index = indexes.get(scope);
             var entry = index == null ? null : index.entry(slotHash);
             if (index != null && entry != null) {
-                entry.cards().forEach(card -> forget(index, card));
+                entry.entries().forEach(indexed -> removeEntry(index, indexed));
                 scopes.add(scope);
-                closeIfEmpty(index);
+                removeIfEmpty(index);
                 revision++;
             }
         });
@@ -342,22 +317,19 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the versions of the corrupt records in a scope that have not been repaired yet, by slot hash.
+     * Returns the versions of the corrupt records in a scope that have not been repaired yet, by
+     * slot hash.
      */
     public Map<Bytes, Version> losses(Scope scope) {
         return losses.of(scope);
     }
 
-    /**
-     * Stops tracking corrupt records in the matching scopes.
-     */
+    /** Stops tracking corrupt records in the matching scopes. */
     public void forgetLosses(Predicate<Scope> scopes) {
         losses.forget(scopes);
     }
 
-    /**
-     * Two record sets are equal if they contain the same records.
-     */
+    /** Two record sets are equal if they contain the same records. */
     @Override
     public boolean equals(Object other) {
         return other instanceof RecordSet that && indexes.equals(that.indexes);
@@ -373,16 +345,12 @@ public final class RecordSet {
         return records().toString();
     }
 
-    /**
-     * Returns the indexes of the scopes whose hashes are in the range, ordered by hash.
-     */
+    /** Returns the indexes of the scopes whose hashes are in the range, ordered by hash. */
     public List<ScopeIndex> indexes(Buckets.Range range) {
         return indexes.within(range);
     }
 
-    /**
-     * Returns the index of the scope with this hash, or null if the scope has no records.
-     */
+    /** Returns the index of the scope with this hash, or null if the scope has no records. */
     public @Nullable ScopeIndex index(long hash) {
         return indexes.get(hash);
     }
@@ -392,7 +360,8 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the slots of a scope with hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     * Returns the slots of a scope with hashes greater than {@code after} and at most {@code upTo}.
+     * A null bound is unbounded.
      */
     public List<SlotRecords> entries(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var index = indexes.get(scope);
@@ -408,27 +377,29 @@ public final class RecordSet {
         var entry = entry(scope, slotHash);
         return entry == null
                 ? List.of()
-                : entry.cards().stream().flatMap(card -> body(scope, card).stream()).toList();
+                : entry.entries().stream()
+                        .flatMap(indexed -> body(scope, indexed).stream())
+                        .toList();
     }
 
-    private Stream<SignedRecord> read(Scope scope, Predicate<IndexEntry> wanted) {
+    private Stream<SignedRecord> read(Scope scope, Predicate<IndexEntry> filter) {
         var index = indexes.get(scope);
         return index == null
                 ? Stream.of()
-                : index.cards().stream()
-                        .filter(wanted)
-                        .flatMap(card -> body(scope, card).stream())
+                : index.indexEntries().stream()
+                        .filter(filter)
+                        .flatMap(indexed -> body(scope, indexed).stream())
                         .sorted(BY_SLOT);
     }
 
-    private List<SignedRecord> body(Scope scope, IndexEntry card) {
-        var record = unsettled.get(card.hash());
+    private List<SignedRecord> body(Scope scope, IndexEntry indexed) {
+        var record = bodiesOnHeap.get(indexed.hash());
         if (record == null && bodies != null) {
-            record = bodies.read(card.hash());
+            record = bodies.read(indexed.hash());
         }
         if (record == null) {
-            losses.add(scope, card);
-            unreadable.put(card.slotHash(), scope);
+            losses.add(scope, indexed);
+            unreadable.put(indexed.slotHash(), scope);
             return List.of();
         }
         return List.of(record);
@@ -436,35 +407,37 @@ public final class RecordSet {
 
     private void replace(
             @Nullable SlotRecords before, @Nullable SlotRecords after, SignedRecord record) {
-        List<IndexEntry> gone = before == null ? List.of() : before.cards();
-        List<IndexEntry> come = after == null ? List.of() : after.cards();
-        var index = indexes.open(record.scope());
-        gone.stream().filter(card -> !come.contains(card)).forEach(card -> forget(index, card));
-        for (var card : come) {
-            if (!gone.contains(card)) {
-                index.add(card.sharing(writers.add(card)));
-                unsettled.put(card.hash(), record);
+        List<IndexEntry> oldEntries = before == null ? List.of() : before.entries();
+        List<IndexEntry> newEntries = after == null ? List.of() : after.entries();
+        var index = indexes.getOrCreate(record.scope());
+        oldEntries.stream()
+                .filter(indexed -> !newEntries.contains(indexed))
+                .forEach(indexed -> removeEntry(index, indexed));
+        for (var indexed : newEntries) {
+            if (!oldEntries.contains(indexed)) {
+                index.add(indexed.withSharedKey(writers.add(indexed)));
+                bodiesOnHeap.put(indexed.hash(), record);
                 size++;
-                bytes += card.size();
+                bytes += indexed.size();
             }
         }
-        losses.madeGood(record.scope(), record.slotHash());
+        losses.markRepaired(record.scope(), record.slotHash());
         unreadable.remove(record.slotHash());
-        closeIfEmpty(index);
+        removeIfEmpty(index);
         revision++;
     }
 
-    private void closeIfEmpty(ScopeIndex index) {
+    private void removeIfEmpty(ScopeIndex index) {
         if (index.size() == 0) {
-            indexes.close(index);
+            indexes.remove(index);
         }
     }
 
-    private void forget(ScopeIndex index, IndexEntry card) {
-        index.remove(card);
-        unsettled.remove(card.hash());
-        writers.remove(card);
+    private void removeEntry(ScopeIndex index, IndexEntry indexed) {
+        index.remove(indexed);
+        bodiesOnHeap.remove(indexed.hash());
+        writers.remove(indexed);
         size--;
-        bytes -= card.size();
+        bytes -= indexed.size();
     }
 }

@@ -13,7 +13,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of 64-bit scope hashes in unsigned order. It is stored in the packed form in which nodes announce their scopes.
+ * An immutable set of 64-bit scope hashes in unsigned order. It is stored in the packed form in
+ * which nodes announce their scopes.
  */
 public final class ScopeHashes {
     public static final ScopeHashes NONE = new ScopeHashes(Bytes.EMPTY);
@@ -25,13 +26,11 @@ public final class ScopeHashes {
         this.packed = packed;
     }
 
-    /**
-     * Returns the first eight bytes of the SHA-256 hash of the scope's name.
-     */
+    /** Returns the first eight bytes of the SHA-256 hash of the scope's name. */
     static long hash(Scope scope) {
         var sum = Digests.sha256();
         sum.update(scope.toString().getBytes(StandardCharsets.UTF_8));
-        return Sha256.shortened(sum).longAt(0);
+        return Sha256.truncated(sum).longAt(0);
     }
 
     public static ScopeHashes of(Collection<? extends Scope> scopes) {
@@ -39,7 +38,8 @@ public final class ScopeHashes {
     }
 
     /**
-     * Parses the packed hashes from an announcement, eight bytes per scope, and sorts them if necessary.
+     * Parses the packed hashes from an announcement, eight bytes per scope, and sorts them if
+     * necessary.
      */
     public static ScopeHashes read(Bytes packed) {
         var read = new ScopeHashes(packed);
@@ -51,9 +51,7 @@ public final class ScopeHashes {
         return read;
     }
 
-    /**
-     * Returns the hashes in the packed form used in announcements, eight bytes per scope.
-     */
+    /** Returns the hashes in the packed form used in announcements, eight bytes per scope. */
     public Bytes packed() {
         return packed;
     }
@@ -67,21 +65,22 @@ public final class ScopeHashes {
     }
 
     public boolean contains(long hash) {
-        int next = firstBehind(hash);
+        int next = indexAfter(hash);
         return next > 0 && get(next - 1) == hash;
     }
 
     /**
-     * Returns a set in which the hashes within a range are replaced by those of {@code replacement}. A null bound is unbounded.
+     * Returns a set in which the hashes within a range are replaced by those of {@code
+     * replacement}. A null bound is unbounded.
      */
-    public ScopeHashes with(@Nullable Long after, @Nullable Long upTo, ScopeHashes others) {
+    public ScopeHashes with(@Nullable Long after, @Nullable Long upTo, ScopeHashes replacement) {
         if (after == null && upTo == null) {
-            return others;
+            return replacement;
         }
         var all = toArray();
-        int head = after == null ? 0 : firstBehind(after);
-        int tail = upTo == null ? all.length : Math.max(head, firstBehind(upTo));
-        var middle = others.range(after, upTo);
+        int head = after == null ? 0 : indexAfter(after);
+        int tail = upTo == null ? all.length : Math.max(head, indexAfter(upTo));
+        var middle = replacement.range(after, upTo);
         var with = Arrays.copyOf(all, head + middle.length + all.length - tail);
         System.arraycopy(middle, 0, with, head, middle.length);
         System.arraycopy(all, tail, with, head + middle.length, all.length - tail);
@@ -93,17 +92,16 @@ public final class ScopeHashes {
     }
 
     /**
-     * Returns the hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     * Returns the hashes greater than {@code after} and at most {@code upTo}. A null bound is
+     * unbounded.
      */
     public long[] range(@Nullable Long after, @Nullable Long upTo) {
-        int from = after == null ? 0 : firstBehind(after);
-        int to = upTo == null ? size() : Math.max(from, firstBehind(upTo));
+        int from = after == null ? 0 : indexAfter(after);
+        int to = upTo == null ? size() : Math.max(from, indexAfter(upTo));
         return IntStream.range(from, to).mapToLong(this::get).toArray();
     }
 
-    /**
-     * Returns a range that contains every hash that is in only one of the two sets.
-     */
+    /** Returns a range that contains every hash that is in only one of the two sets. */
     public Buckets.Range changedSince(ScopeHashes before) {
         var now = toArray();
         var then = before.toArray();
@@ -118,14 +116,12 @@ public final class ScopeHashes {
         return new Buckets.Range(after, upTo);
     }
 
-    /**
-     * Returns an 8-byte digest of the set. Equal digests imply equal sets.
-     */
+    /** Returns an 8-byte digest of the set. Equal digests imply equal sets. */
     public Bytes digest() {
         if (digest == null) {
             var sum = Digests.sha256();
             sum.update(packed.toArray());
-            digest = Bytes.ofLongs(Sha256.shortened(sum).longAt(0));
+            digest = Bytes.ofLongs(Sha256.truncated(sum).longAt(0));
         }
         return digest;
     }
@@ -140,7 +136,7 @@ public final class ScopeHashes {
         return packed.hashCode();
     }
 
-    private int firstBehind(long hash) {
+    private int indexAfter(long hash) {
         int low = 0;
         int high = size();
         while (low < high) {

@@ -11,13 +11,11 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The sorted index entries of the records in one scope, with a cached digest.
- */
+/** The sorted index entries of the records in one scope, with a cached digest. */
 public final class ScopeIndex {
     private final Scope scope;
     private final long hash;
-    private IndexEntry[] cards;
+    private IndexEntry[] indexEntries;
     private int size;
     private @Nullable Bytes digest;
 
@@ -25,99 +23,104 @@ public final class ScopeIndex {
         this(scope, ScopeHashes.hash(scope), new IndexEntry[1]);
     }
 
-    private ScopeIndex(Scope scope, long hash, IndexEntry[] cards) {
+    private ScopeIndex(Scope scope, long hash, IndexEntry[] indexEntries) {
         this.scope = scope;
         this.hash = hash;
-        this.cards = cards;
+        this.indexEntries = indexEntries;
     }
 
     public Scope scope() {
         return scope;
     }
 
-    /**
-     * Returns the {@link ScopeHashes#hash} of the scope.
-     */
+    /** Returns the {@link ScopeHashes#hash} of the scope. */
     public long hash() {
         return hash;
     }
 
     public @Nullable SlotRecords entry(Bytes slotHash) {
-        int first = firstFrom(slotHash, false);
-        return first < size && cards[first].slotHash().equals(slotHash) ? entryAt(first) : null;
+        int first = search(slotHash, false);
+        return first < size && indexEntries[first].slotHash().equals(slotHash)
+                ? entryAt(first)
+                : null;
     }
 
     /**
-     * Returns the slots with hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     * Returns the slots with hashes greater than {@code after} and at most {@code upTo}. A null
+     * bound is unbounded.
      */
     public List<SlotRecords> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
         var entries = new ArrayList<SlotRecords>();
-        int end = upTo == null ? size : firstFrom(upTo, true);
-        int next = after == null ? 0 : firstFrom(after, true);
+        int end = upTo == null ? size : search(upTo, true);
+        int next = after == null ? 0 : search(after, true);
         while (next < end) {
             var entry = entryAt(next);
             entries.add(entry);
-            next += entry.cards().size();
+            next += entry.entries().size();
         }
         return entries;
     }
 
-    List<IndexEntry> cards() {
-        return Arrays.asList(cards).subList(0, size);
+    List<IndexEntry> indexEntries() {
+        return Arrays.asList(indexEntries).subList(0, size);
     }
 
     public int size() {
         return size;
     }
 
-    void add(IndexEntry card) {
-        int at = -Arrays.binarySearch(cards, 0, size, card) - 1;
-        if (size == cards.length) {
-            cards = Arrays.copyOf(cards, size + Math.max(1, size / 2));
+    void add(IndexEntry entry) {
+        int at = -Arrays.binarySearch(indexEntries, 0, size, entry) - 1;
+        if (size == indexEntries.length) {
+            indexEntries = Arrays.copyOf(indexEntries, size + Math.max(1, size / 2));
         }
-        System.arraycopy(cards, at, cards, at + 1, size - at);
-        cards[at] = card;
+        System.arraycopy(indexEntries, at, indexEntries, at + 1, size - at);
+        indexEntries[at] = entry;
         size++;
         digest = null;
     }
 
-    void remove(IndexEntry card) {
-        int at = Arrays.binarySearch(cards, 0, size, card);
+    void remove(IndexEntry entry) {
+        int at = Arrays.binarySearch(indexEntries, 0, size, entry);
         size--;
-        System.arraycopy(cards, at + 1, cards, at, size - at);
-        cards = Arrays.copyOf(cards, size + Math.min(size / 2, cards.length - size - 1));
+        System.arraycopy(indexEntries, at + 1, indexEntries, at, size - at);
+        indexEntries =
+                Arrays.copyOf(
+                        indexEntries, size + Math.min(size / 2, indexEntries.length - size - 1));
         digest = null;
     }
 
     /**
-     * Returns the digest of the slot hash, version and record hash of every record, in slot hash order.
+     * Returns the digest of the slot hash, version and record hash of every record, in slot hash
+     * order.
      */
     public Bytes digest() {
         if (digest == null) {
             var sum = Digests.sha256();
-            cards().forEach(card -> sum.update(card.digested()));
-            digest = Sha256.shortened(sum);
+            indexEntries().forEach(entry -> sum.update(entry.digestInput()));
+            digest = Sha256.truncated(sum);
         }
         return digest;
     }
 
     /**
-     * Returns the bucket digests for a range, with slots grouped by the leading bits of their hashes. Buckets outside the range are 0.
+     * Returns the bucket digests for a range, with slots grouped by the leading bits of their
+     * hashes. Buckets outside the range are 0.
      */
     public long[] buckets(int bits, Buckets.Range range) {
         var after = range.slotAfter();
         var upTo = range.slotUpTo();
-        int from = after == null ? 0 : firstFrom(after, true);
-        int to = upTo == null ? size : Math.max(from, firstFrom(upTo, true));
+        int from = after == null ? 0 : search(after, true);
+        int to = upTo == null ? size : Math.max(from, search(upTo, true));
         return Buckets.digests(
                 bits,
-                cards().subList(from, to),
-                card -> card.slotHash().longAt(0),
-                card -> card.digested());
+                indexEntries().subList(from, to),
+                entry -> entry.slotHash().longAt(0),
+                entry -> entry.digestInput());
     }
 
     ScopeIndex copy() {
-        var copy = new ScopeIndex(scope, hash, Arrays.copyOf(cards, Math.max(1, size)));
+        var copy = new ScopeIndex(scope, hash, Arrays.copyOf(indexEntries, Math.max(1, size)));
         copy.size = size;
         copy.digest = digest;
         return copy;
@@ -137,20 +140,24 @@ public final class ScopeIndex {
 
     private SlotRecords entryAt(int first) {
         boolean pair =
-                first + 1 < size && cards[first + 1].slotHash().equals(cards[first].slotHash());
-        return new SlotRecords(Arrays.asList(cards).subList(first, first + (pair ? 2 : 1)));
+                first + 1 < size
+                        && indexEntries[first + 1]
+                                .slotHash()
+                                .equals(indexEntries[first].slotHash());
+        return new SlotRecords(Arrays.asList(indexEntries).subList(first, first + (pair ? 2 : 1)));
     }
 
     /**
-     * Returns the position of the first entry whose slot hash is at least {@code slotHash}, or strictly greater if {@code exclusive} is set.
+     * Returns the position of the first entry whose slot hash is at least {@code slotHash}, or
+     * strictly greater if {@code exclusive} is set.
      */
-    private int firstFrom(Bytes slotHash, boolean behind) {
+    private int search(Bytes slotHash, boolean exclusive) {
         int low = 0;
         int high = size;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            int order = cards[middle].slotHash().compareTo(slotHash);
-            if (order < 0 || (behind && order == 0)) {
+            int order = indexEntries[middle].slotHash().compareTo(slotHash);
+            if (order < 0 || (exclusive && order == 0)) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -13,9 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The indexes of all non-empty scopes, accessible by scope and by scope hash.
- */
+/** The indexes of all non-empty scopes, accessible by scope and by scope hash. */
 final class ScopeIndexes {
     private static final Comparator<ScopeIndex> BY_HASH =
             (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
@@ -23,19 +21,15 @@ final class ScopeIndexes {
     private final Map<Scope, ScopeIndex> byScope = new HashMap<>();
     private final List<ScopeIndex> byHash = new ArrayList<>();
 
-    /**
-     * Returns a read-only view of all indexes, ordered by scope hash.
-     */
+    /** Returns a read-only view of all indexes, ordered by scope hash. */
     List<ScopeIndex> all() {
         return Collections.unmodifiableList(byHash);
     }
 
-    /**
-     * Returns the indexes whose scope hashes are in the range, ordered by hash.
-     */
+    /** Returns the indexes whose scope hashes are in the range, ordered by hash. */
     List<ScopeIndex> within(Buckets.Range range) {
-        int from = range.after() == null ? 0 : firstBehind(range.after());
-        int to = range.upTo() == null ? byHash.size() : firstBehind(range.upTo());
+        int from = range.after() == null ? 0 : indexAfter(range.after());
+        int to = range.upTo() == null ? byHash.size() : indexAfter(range.upTo());
         return all().subList(from, Math.max(from, to));
     }
 
@@ -47,15 +41,13 @@ final class ScopeIndexes {
         return byScope.get(scope);
     }
 
-    /**
-     * Returns the index of the scope with this hash, or null if there is none.
-     */
+    /** Returns the index of the scope with this hash, or null if there is none. */
     @Nullable ScopeIndex get(long hash) {
-        int last = firstBehind(hash) - 1;
+        int last = indexAfter(hash) - 1;
         return last >= 0 && byHash.get(last).hash() == hash ? byHash.get(last) : null;
     }
 
-    private int firstBehind(long hash) {
+    private int indexAfter(long hash) {
         int low = 0;
         int high = byHash.size();
         while (low < high) {
@@ -69,7 +61,7 @@ final class ScopeIndexes {
         return low;
     }
 
-    ScopeIndex open(Scope scope) {
+    ScopeIndex getOrCreate(Scope scope) {
         var known = byScope.get(scope);
         if (known != null) {
             return known;
@@ -79,7 +71,7 @@ final class ScopeIndexes {
         return index;
     }
 
-    void close(ScopeIndex empty) {
+    void remove(ScopeIndex empty) {
         byScope.remove(empty.scope());
         byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
     }

@@ -4,25 +4,27 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
-import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.MergeResult;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index entries of one slot: one record, or two conflicting records with the same version, higher hash first. Retaining the two highest hashes makes the result independent of the order of arrival.
+ * The index entries of one slot: one record, or two conflicting records with the same version,
+ * higher hash first. Retaining the two highest hashes makes the result independent of the order of
+ * arrival.
  */
-public record SlotRecords(List<IndexEntry> cards) {
+public record SlotRecords(List<IndexEntry> entries) {
     public SlotRecords {
-        cards = List.copyOf(cards);
+        entries = List.copyOf(entries);
     }
 
-    public static SlotRecords of(IndexEntry card) {
-        return new SlotRecords(List.of(card));
+    public static SlotRecords of(IndexEntry entry) {
+        return new SlotRecords(List.of(entry));
     }
 
     public IndexEntry highest() {
-        return cards.getFirst();
+        return entries.getFirst();
     }
 
     public Bytes slotHash() {
@@ -34,41 +36,39 @@ public record SlotRecords(List<IndexEntry> cards) {
     }
 
     public boolean isEquivocation() {
-        return cards.size() > 1;
+        return entries.size() > 1;
     }
 
-    /**
-     * Returns the total size of the slot's records in bytes.
-     */
+    /** Returns the total size of the slot's records in bytes. */
     public int bytes() {
-        return cards.stream().mapToInt(IndexEntry::size).sum();
+        return entries.stream().mapToInt(IndexEntry::size).sum();
     }
 
-    /**
-     * Returns the result that merging a record into this slot would have.
-     */
-    Merged judge(IndexEntry card) {
-        int newer = card.compareVersion(highest());
+    /** Returns the result that merging a record into this slot would have. */
+    MergeResult previewMerge(IndexEntry entry) {
+        int newer = entry.compareVersion(highest());
         if (newer != 0) {
-            return newer > 0 ? Merged.ACCEPTED : Merged.SUPERSEDED;
+            return newer > 0 ? MergeResult.ACCEPTED : MergeResult.SUPERSEDED;
         }
-        if (cards.stream().anyMatch(held -> held.hash().equals(card.hash()))) {
-            return Merged.ALREADY_KNOWN;
+        if (entries.stream().anyMatch(stored -> stored.hash().equals(entry.hash()))) {
+            return MergeResult.ALREADY_KNOWN;
         }
-        boolean outweighed = isEquivocation() && card.hash().compareTo(cards.getLast().hash()) < 0;
-        return outweighed ? Merged.SUPERSEDED : Merged.EQUIVOCATION;
+        boolean superseded =
+                isEquivocation() && entry.hash().compareTo(entries.getLast().hash()) < 0;
+        return superseded ? MergeResult.SUPERSEDED : MergeResult.EQUIVOCATION;
     }
 
     /**
-     * Adds a conflicting record with the same version and retains the two entries with the highest hashes.
+     * Adds a conflicting record with the same version and retains the two entries with the highest
+     * hashes.
      */
-    SlotRecords with(IndexEntry card) {
+    SlotRecords with(IndexEntry entry) {
         return new SlotRecords(
-                Stream.concat(cards.stream(), Stream.of(card)).sorted().limit(2).toList());
+                Stream.concat(entries.stream(), Stream.of(entry)).sorted().limit(2).toList());
     }
 
-    @Nullable SlotRecords without(IndexEntry card) {
-        var rest = cards.stream().filter(held -> !held.hash().equals(card.hash())).toList();
+    @Nullable SlotRecords without(IndexEntry entry) {
+        var rest = entries.stream().filter(stored -> !stored.hash().equals(entry.hash())).toList();
         return rest.isEmpty() ? null : new SlotRecords(rest);
     }
 }

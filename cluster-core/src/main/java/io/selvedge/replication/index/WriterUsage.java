@@ -8,53 +8,48 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Tracks the number and total size of the stored records per writer. Not thread-safe.
- */
+/** Tracks the number and total size of the stored records per writer. Not thread-safe. */
 public final class WriterUsage {
-    private final Map<RecordKey, Share> shares = new HashMap<>();
+    private final Map<RecordKey, Usage> usages = new HashMap<>();
 
-    /**
-     * The number and total size of one writer's stored records.
-     */
-    public record Share(RecordKey writer, int records, long bytes) {
-        private Share plus(IndexEntry entry, int sign) {
-            return new Share(writer, records + sign, bytes + sign * (long) entry.size());
+    /** The number and total size of one writer's stored records. */
+    public record Usage(RecordKey writer, int records, long bytes) {
+        private Usage plus(IndexEntry entry, int sign) {
+            return new Usage(writer, records + sign, bytes + sign * (long) entry.size());
         }
     }
 
-    Share of(RecordKey writer) {
-        return shares.getOrDefault(writer, new Share(writer, 0, 0));
+    Usage of(RecordKey writer) {
+        return usages.getOrDefault(writer, new Usage(writer, 0, 0));
+    }
+
+    /** Returns a read-only view of the usage of all writers. */
+    Collection<Usage> all() {
+        return Collections.unmodifiableCollection(usages.values());
     }
 
     /**
-     * Returns a read-only view of the usage of all writers.
-     */
-    Collection<Share> all() {
-        return Collections.unmodifiableCollection(shares.values());
-    }
-
-    /**
-     * Adds a record to its writer's usage. Returns the canonical instance of the writer's key, which all its index entries share.
+     * Adds a record to its writer's usage. Returns the canonical instance of the writer's key,
+     * which all its index entries share.
      */
     RecordKey add(IndexEntry entry) {
-        var share = of(entry.writer()).plus(entry, 1);
-        shares.put(share.writer(), share);
-        return share.writer();
+        var usage = of(entry.writer()).plus(entry, 1);
+        usages.put(usage.writer(), usage);
+        return usage.writer();
     }
 
     void remove(IndexEntry entry) {
-        var share = of(entry.writer()).plus(entry, -1);
-        if (share.records() == 0) {
-            shares.remove(share.writer());
+        var usage = of(entry.writer()).plus(entry, -1);
+        if (usage.records() == 0) {
+            usages.remove(usage.writer());
         } else {
-            shares.put(share.writer(), share);
+            usages.put(usage.writer(), usage);
         }
     }
 
     WriterUsage copy() {
         var copy = new WriterUsage();
-        copy.shares.putAll(shares);
+        copy.usages.putAll(usages);
         return copy;
     }
 }

@@ -10,7 +10,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Verifier;
@@ -23,131 +23,145 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates incoming gossip datagrams. A datagram must come from the fabric address of a trusted node and be signed with that node's key. Datagrams from unknown or flooding senders are rejected before the expensive signature check.
+ * Authenticates incoming gossip datagrams. A datagram must come from the fabric address of a
+ * trusted node and be signed with that node's key. Datagrams from unknown or flooding senders are
+ * rejected before the expensive signature check.
  */
 final class DatagramGate {
-    private static final int PROVEN_MAX = 1_024;
+    private static final int VERIFIED_CACHE_SIZE = 1_024;
 
     /**
-     * The size limit for caching a verified datagram. Larger datagrams contain updates and are not repeated.
+     * The size limit for caching a verified datagram. Larger datagrams contain updates and are not
+     * repeated.
      */
-    private static final int SHORT = 512;
+    private static final int MAX_CACHED_BYTES = 512;
 
     /**
-     * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a rate limit.
+     * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a
+     * rate limit.
      */
-    private static final int FINE = 5;
+    private static final int PENALTY_DATAGRAMS = 5;
+
+    /** A verifier that accepts everything, used for datagrams that were already verified. */
+    private static final Verifier SKIP_VERIFICATION = (_, _, _) -> true;
 
     /**
-     * A verifier that accepts everything, used for datagrams that were already verified.
+     * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams,
+     * and verifying a signature takes about 1 ms on an edge.
      */
-    private static final Verifier KNOWN = (_, _, _) -> true;
-
-    /**
-     * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams, and verifying a signature takes about 1 ms on an edge.
-     */
-    private final BoundedCache<Bytes, Boolean> proven = new BoundedCache<>(PROVEN_MAX);
+    private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
 
     private final Verifier verifier;
-    private final KeyedLimiter<Subject> rates;
+    private final KeyedLimiter<Subject> byteRates;
 
     /** Limits the datagrams of nodes that must throttle their traffic to this node. */
-    private final KeyedLimiter<Subject> paces = new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
+    private final KeyedLimiter<Subject> datagramRates =
+            new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
 
     private final Subject self;
 
     DatagramGate(Subject self, Verifier verifier, GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
-        this.rates = new KeyedLimiter<>(settings.receiveRate());
+        this.byteRates = new KeyedLimiter<>(settings.receiveRate());
     }
 
-    sealed interface Answer {}
+    sealed interface Result {}
 
-    /**
-     * An authenticated message and the node that sent it.
-     */
-    record Admitted(Subject from, GossipMessage message) implements Answer {}
+    /** An authenticated message and the node that sent it. */
+    record Admitted(Subject from, GossipMessage message) implements Result {}
 
-    record TurnedAway(Refusal cause, String why) implements Answer {}
+    record Rejected(RejectionReason cause, String detail) implements Result {}
 
-    Answer admit(View view, IpAddress address, Bytes bytes, Instant now) {
+    Result admit(View view, IpAddress address, Bytes bytes, Instant now) {
         var from = view.nodeAt(address);
         var grant = from == null ? null : view.grant(from);
         if (from == null || grant == null) {
-            return new TurnedAway(Refusal.NOT_A_NODE, "the source address does not belong to a trusted node");
+            return new Rejected(
+                    RejectionReason.NOT_A_NODE,
+                    "the source address does not belong to a trusted node");
         }
         try {
             var datagram = SignedDatagram.parse(bytes);
             if (!grant.payload().recordKey().equals(datagram.sender())) {
-                return new TurnedAway(Refusal.WRONG_KEY, "the signing key does not match the sender's grant");
+                return new Rejected(
+                        RejectionReason.WRONG_KEY,
+                        "the signing key does not match the sender's grant");
             }
-            boolean paced = isHub(view, self) && RateClass.of(grant.payload()).isPaced();
-            if (!rates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
-                    || (paced && !paces.tryTake(from, 1, now))) {
-                return new TurnedAway(Refusal.RATE, "the sender exceeded its rate limit");
+            boolean rateLimited =
+                    isConnectorOrAuthority(view, self)
+                            && RateClass.of(grant.payload()).isRateLimited();
+            if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
+                    || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
+                return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
             }
-            var message = datagram.message(proven.get(bytes) == null ? verifier : KNOWN);
+            var message =
+                    datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
             if (message == null) {
-                return new TurnedAway(Refusal.BAD_SIGNATURE, "the signature is invalid");
+                return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
             }
-            if (bytes.size() <= SHORT) {
-                proven.put(bytes, true);
+            if (bytes.size() <= MAX_CACHED_BYTES) {
+                verified.put(bytes, true);
             }
             return new Admitted(from, message);
         } catch (MalformedRecord malformed) {
-            return new TurnedAway(Refusal.MALFORMED, String.valueOf(malformed.getMessage()));
+            return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
     }
 
     /**
-     * Penalizes the sender of an admitted message that exceeded a rate limit, if the sender is at fault. A cloud node then accepts fewer datagrams from that sender.
+     * Penalizes the sender of an admitted message that exceeded a rate limit, if the sender is at
+     * fault. A cloud node then accepts fewer datagrams from that sender.
      */
-    void fine(View view, Subject node, GossipMessage message, Predicate<SignedRecord> isLeftOut) {
+    void penalize(
+            View view, Subject node, GossipMessage message, Predicate<SignedRecord> wasRejected) {
         List<Bytes> pushed =
                 message instanceof GossipMessage.Push(var records) ? records : List.of();
-        if (isHub(view, node)
-                ? writesTooFast(view, node, pushed, isLeftOut)
-                : !onlyPassesOn(view, node, pushed)) {
-            paces.penalize(node, FINE);
+        if (isConnectorOrAuthority(view, node)
+                ? writesTooFast(view, node, pushed, wasRejected)
+                : !onlyForwards(view, node, pushed)) {
+            datagramRates.penalize(node, PENALTY_DATAGRAMS);
         }
     }
 
     /**
-     * Returns whether a cloud node pushed records of its own that were not accepted. This is the only reason to penalize a cloud node, because it legitimately compares many records and forwards records whose writers are not yet known here.
+     * Returns whether a cloud node pushed records of its own that were not accepted. This is the
+     * only reason to penalize a cloud node, because it legitimately compares many records and
+     * forwards records whose writers are not yet known here.
      */
     private static boolean writesTooFast(
-            View view, Subject hub, List<Bytes> pushed, Predicate<SignedRecord> isLeftOut) {
-        var ownLeftOut = isLeftOut.and(record -> hub.equals(writer(view, record)));
-        return pushed.stream().anyMatch(each -> is(each, ownLeftOut));
+            View view, Subject sender, List<Bytes> pushed, Predicate<SignedRecord> wasRejected) {
+        var ownRejected = wasRejected.and(record -> sender.equals(writer(view, record)));
+        return pushed.stream().anyMatch(each -> matches(each, ownRejected));
     }
 
     /**
-     * Returns whether all pushed records were written by other known nodes. A node that only forwards records is not responsible for their writers' rates.
+     * Returns whether all pushed records were written by other known nodes. A node that only
+     * forwards records is not responsible for their writers' rates.
      */
-    private static boolean onlyPassesOn(View view, Subject node, List<Bytes> pushed) {
+    private static boolean onlyForwards(View view, Subject node, List<Bytes> pushed) {
         Predicate<SignedRecord> ofAnother =
                 record -> {
                     var writer = writer(view, record);
                     return writer != null && !writer.equals(node);
                 };
-        return !pushed.isEmpty() && pushed.stream().allMatch(each -> is(each, ofAnother));
+        return !pushed.isEmpty() && pushed.stream().allMatch(each -> matches(each, ofAnother));
     }
 
     private static @Nullable Subject writer(View view, SignedRecord record) {
         return view.writerOf(record.header().writer());
     }
 
-    private static boolean is(Bytes record, Predicate<SignedRecord> such) {
+    private static boolean matches(Bytes record, Predicate<SignedRecord> predicate) {
         try {
-            return such.test(SignedRecord.parse(record));
-        } catch (MalformedRecord garbage) {
+            return predicate.test(SignedRecord.parse(record));
+        } catch (MalformedRecord malformed) {
             return false;
         }
     }
 
-    private static boolean isHub(View view, Subject node) {
+    private static boolean isConnectorOrAuthority(View view, Subject node) {
         var grant = view.grant(node);
-        return grant != null && grant.payload().isHub();
+        return grant != null && grant.payload().isConnectorOrAuthority();
     }
 }

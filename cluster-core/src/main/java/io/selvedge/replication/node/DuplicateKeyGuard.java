@@ -8,66 +8,65 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects another node that uses this node's record key.
- * <p>A record that has this node's key but was not written by this process may come from an earlier incarnation, so the node republishes its records with higher versions. If the conflict recurs after {@value #MAX_ATTEMPTS} attempts with backoff, another running node has the key. This node then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no effect.
+ *
+ * <p>A record that has this node's key but was not written by this process may come from an earlier
+ * incarnation, so the node republishes its records with higher versions. If the conflict recurs
+ * after {@value #MAX_ATTEMPTS} attempts with backoff, another running node has the key. This node
+ * then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no
+ * effect.
  */
 final class DuplicateKeyGuard {
-    static final int TIMES = 3;
+    static final int MAX_ATTEMPTS = 3;
 
-    /**
-     * The number of ticks without a conflict after which the attempt counter is reset.
-     */
-    static final int CALM_TICKS = 1_200;
+    /** The number of ticks without a conflict after which the attempt counter is reset. */
+    static final int RESET_TICKS = 1_200;
 
     private @Nullable Version seen;
-    private int done;
+    private int attempts;
     private long tick;
     private long due;
-    private long calmAt;
+    private long resetAt;
 
-    /**
-     * The action that the node must take after a tick.
-     */
-    sealed interface Step {}
+    /** The action that the node must take after a tick. */
+    sealed interface Action {}
 
-    record Wait() implements Step {}
+    record Wait() implements Action {}
 
-    record GoAbove(Version seen) implements Step {}
+    record Republish(Version seen) implements Action {}
 
-    record FallSilent(Version seen) implements Step {}
+    record StopPublishing(Version seen) implements Action {}
 
     void seen(Version version) {
         if (seen == null) {
-            due = tick + Backoff.delayAfter(2, done, Long.MAX_VALUE);
+            due = tick + Backoff.delayAfter(2, attempts, Long.MAX_VALUE);
         }
         if (seen == null || version.compareTo(seen) > 0) {
             seen = version;
         }
-        calmAt = tick + CALM_TICKS;
+        resetAt = tick + RESET_TICKS;
     }
 
-    /**
-     * Returns whether this node has stopped publishing because another node uses its key.
-     */
-    boolean isSilent() {
-        return done > TIMES;
+    /** Returns whether this node has stopped publishing because another node uses its key. */
+    boolean isDuplicateDetected() {
+        return attempts > MAX_ATTEMPTS;
     }
 
-    Step tick() {
+    Action tick() {
         tick++;
-        if (tick >= calmAt && seen == null && !isSilent()) {
-            done = 0;
+        if (tick >= resetAt && seen == null && !isDuplicateDetected()) {
+            attempts = 0;
         }
-        var above = seen;
-        if (above == null || tick < due) {
+        var conflict = seen;
+        if (conflict == null || tick < due) {
             return new Wait();
         }
         seen = null;
-        if (done < TIMES) {
-            done++;
-            return new GoAbove(above);
+        if (attempts < MAX_ATTEMPTS) {
+            attempts++;
+            return new Republish(conflict);
         }
-        boolean news = !isSilent();
-        done = TIMES + 1;
-        return news ? new FallSilent(above) : new Wait();
+        boolean firstDetection = !isDuplicateDetected();
+        attempts = MAX_ATTEMPTS + 1;
+        return firstDetection ? new StopPublishing(conflict) : new Wait();
     }
 }

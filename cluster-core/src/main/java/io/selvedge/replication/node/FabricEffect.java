@@ -6,63 +6,47 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.Services;
 import io.selvedge.replication.trust.View;
 import java.util.List;
 
-/**
- * An action that the caller of a {@link RecordReplica} must perform.
- */
+/** An action that the caller of a {@link RecordReplica} must perform. */
 public sealed interface FabricEffect {
     /**
-     * Reserves the versions of this node's key up to {@code upTo}. The reservation must be persisted before any later effect.
+     * Reserves the versions of this node's key up to {@code upTo}. The reservation must be
+     * persisted before any later effect.
      */
     record Reserve(Version upTo) implements FabricEffect {}
 
-    /**
-     * Persists newly accepted records. This must complete before anything is sent.
-     */
+    /** Persists newly accepted records. This must complete before anything is sent. */
     record Store(List<SignedRecord> records) implements FabricEffect {}
 
-    /**
-     * Deletes records from storage.
-     */
-    record Forget(List<SignedRecord> records) implements FabricEffect {}
+    /** Deletes records from storage. */
+    record Delete(List<SignedRecord> records) implements FabricEffect {}
 
-    /**
-     * Sends a datagram to a fabric address.
-     */
+    /** Sends a datagram to a fabric address. */
     record Send(IpAddress to, Bytes datagram) implements FabricEffect {}
 
-    /**
-     * Broadcasts this node's announcement on the LAN.
-     */
+    /** Broadcasts this node's announcement on the LAN. */
     record Announce(Bytes announcement) implements FabricEffect {}
 
-    /**
-     * Provides the new view after the stored records changed.
-     */
-    record Believe(View view) implements FabricEffect {}
+    /** Provides the new view after the stored records changed. */
+    record ViewUpdated(View view) implements FabricEffect {}
+
+    /** Provides the new set of trusted services. */
+    record ServicesUpdated(Services services) implements FabricEffect {}
+
+    /** Signals that a received datagram or record was rejected. */
+    record Rejected(String from, RejectionReason cause, String detail) implements FabricEffect {}
 
     /**
-     * Provides the new set of trusted services.
-     */
-    record Serve(Services services) implements FabricEffect {}
-
-    /**
-     * Signals that a received datagram or record was rejected.
-     */
-    record Refused(String from, Refusal cause, String detail) implements FabricEffect {}
-
-    /**
-     * Signals that another running node uses this node's key, and that this node has stopped publishing records.
+     * Signals that another running node uses this node's key, and that this node has stopped
+     * publishing records.
      */
     record DuplicateIdentity(Version seen) implements FabricEffect {}
 
-    /**
-     * Signals that a peer has stopped using its direct path to this node.
-     */
-    record DetourHeard(Subject peer) implements FabricEffect {}
+    /** Signals that a peer has stopped using its direct path to this node. */
+    record PeerLeftDirectPath(Subject peer) implements FabricEffect {}
 }

@@ -16,53 +16,37 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * An event for a {@link RecordReplica} to process.
- */
+/** An event for a {@link RecordReplica} to process. */
 public sealed interface FabricInput {
-    /**
-     * Signals that one {@link GossipSettings#tick} interval has elapsed.
-     */
+    /** Signals that one {@link GossipSettings#tick} interval has elapsed. */
     record Tick() implements FabricInput {}
 
-    /**
-     * Delivers a datagram received from a fabric address.
-     */
+    /** Delivers a datagram received from a fabric address. */
     record Datagram(IpAddress from, Bytes bytes) implements FabricInput {}
 
-    /**
-     * Signals that datagrams were dropped unread because the receive queue was full.
-     */
-    record Overrun(int datagrams) implements FabricInput {}
+    /** Signals that datagrams were dropped unread because the receive queue was full. */
+    record QueueOverflowed(int datagrams) implements FabricInput {}
 
-    /**
-     * Delivers an unverified announcement received on the LAN.
-     */
-    record Overheard(Bytes announcement) implements FabricInput {}
+    /** Delivers an unverified announcement received on the LAN. */
+    record AnnouncementReceived(Bytes announcement) implements FabricInput {}
 
-    /**
-     * Sets the peers that are currently reachable.
-     */
-    record Reached(SortedSet<Subject> peers) implements FabricInput {
-        public Reached {
+    /** Sets the peers that are currently reachable. */
+    record ReachablePeersChanged(SortedSet<Subject> peers) implements FabricInput {
+        public ReachablePeersChanged {
             peers = new TreeSet<>(peers);
         }
     }
 
-    /**
-     * Provides the source addresses that a connector observes for its peers.
-     */
-    record Sighted(SortedMap<Subject, ObservedEndpoint> peers) implements FabricInput {
-        public Sighted {
+    /** Provides the source addresses that a connector observes for its peers. */
+    record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements FabricInput {
+        public EndpointsObserved {
             peers = new TreeMap<>(peers);
         }
     }
 
-    /**
-     * Sets the host's underlay addresses, which exclude the addresses that Selvedge manages.
-     */
-    record Underlay(List<IpAddress> addresses) implements FabricInput {
-        public Underlay {
+    /** Sets the host's underlay addresses, which exclude the addresses that Selvedge manages. */
+    record UnderlayChanged(List<IpAddress> addresses) implements FabricInput {
+        public UnderlayChanged {
             addresses = List.copyOf(addresses);
         }
     }
@@ -70,10 +54,11 @@ public sealed interface FabricInput {
     /**
      * Provides a payload that this node should publish about itself, such as its {@link LocalPods}.
      */
-    record Said(Payload payload) implements FabricInput {}
+    record LocalRecordChanged(Payload payload) implements FabricInput {}
 
     /**
-     * Delivers records from a trusted source: the node's enrollment or an authority in the same process.
+     * Delivers records from a trusted source: the node's enrollment or an authority in the same
+     * process.
      */
     record Published(Collection<SignedRecord> records) implements FabricInput {
         public Published {
@@ -84,5 +69,5 @@ public sealed interface FabricInput {
     /**
      * Signals that this node has stopped using its direct path to a peer, which must be notified.
      */
-    record Detoured(Subject peer) implements FabricInput {}
+    record DirectPathLeft(Subject peer) implements FabricInput {}
 }

@@ -10,13 +10,15 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Determines which nodes may read a node's LAN announcements: the edges in the same site that share a Community with it. A revoked node is excluded as soon as its revocation arrives.
+ * Determines which nodes may read a node's LAN announcements: the edges in the same site that share
+ * a Community with it. A revoked node is excluded as soon as its revocation arrives.
  */
 public final class LanAudience {
     private LanAudience() {}
 
     /**
-     * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the node is not an edge.
+     * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the
+     * node is not an edge.
      */
     public static SortedSet<IkeKey> of(Subject node, View view) {
         var keys = new TreeSet<IkeKey>();
@@ -27,12 +29,12 @@ public final class LanAudience {
         var own = grant.payload();
         view.grants()
                 .forEach((other, granted) -> {
-                    var theirs = granted.payload();
+                    var peerGrant = granted.payload();
                     if (!other.equals(node)
-                            && theirs.isEdge()
-                            && theirs.site().equals(own.site())
-                            && !Collections.disjoint(theirs.communities(), own.communities())) {
-                        keys.add(theirs.ikeKey());
+                            && peerGrant.isEdge()
+                            && peerGrant.site().equals(own.site())
+                            && !Collections.disjoint(peerGrant.communities(), own.communities())) {
+                        keys.add(peerGrant.ikeKey());
                     }
                 });
         return keys;

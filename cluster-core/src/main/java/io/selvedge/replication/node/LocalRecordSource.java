@@ -22,14 +22,16 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Produces the records that a node publishes: its endpoint, its self-reported state and, on a connector, the observed addresses of its peers. A record is produced only if its content has changed.
+ * Produces the records that a node publishes: its endpoint, its self-reported state and, on a
+ * connector, the observed addresses of its peers. A record is produced only if its content has
+ * changed.
  */
 final class LocalRecordSource {
     private static final int IKE_PORT = 500;
 
     private final OwnRecords own;
     private final Subject self;
-    private final Map<RecordType, Payload> words = new TreeMap<>();
+    private final Map<RecordType, Payload> payloads = new TreeMap<>();
 
     LocalRecordSource(OwnRecords own, Subject self) {
         this.own = own;
@@ -37,9 +39,10 @@ final class LocalRecordSource {
     }
 
     /**
-     * Returns a new endpoint record if the underlay addresses differ from the published ones. If the host has no usable address, the previous record stays in effect.
+     * Returns a new endpoint record if the underlay addresses differ from the published ones. If
+     * the host has no usable address, the previous record stays in effect.
      */
-    List<SignedRecord> endpoint(View view, RecordSet held, Collection<IpAddress> underlay) {
+    List<SignedRecord> endpoint(View view, RecordSet stored, Collection<IpAddress> underlay) {
         var settings = view.settings();
         if (settings == null) {
             return List.of();
@@ -47,7 +50,7 @@ final class LocalRecordSource {
         var overlay = overlay(settings.payload());
         var addresses =
                 underlay.stream()
-                        .filter(IpAddress::isOfUseToOthers)
+                        .filter(IpAddress::isRoutable)
                         .filter(a -> overlay.stream().noneMatch(cidr -> cidr.contains(a)))
                         .sorted()
                         .distinct()
@@ -56,41 +59,41 @@ final class LocalRecordSource {
         if (addresses.isEmpty()) {
             return List.of();
         }
-        var record = own.renew(held, self, new Endpoint(addresses, IKE_PORT, "userspace", 1));
+        var record =
+                own.signIfChanged(stored, self, new Endpoint(addresses, IKE_PORT, "userspace", 1));
         return record == null ? List.of() : List.of(record);
     }
 
     /**
      * Sets a payload to publish about this node, replacing any earlier payload of the same type.
      */
-    void say(Payload payload) {
-        words.put(payload.type(), payload);
+    void put(Payload payload) {
+        payloads.put(payload.type(), payload);
     }
 
-    /**
-     * Returns new records for the payloads that differ from the published ones.
-     */
-    List<SignedRecord> words(RecordSet held) {
-        return words.values().stream()
-                .flatMap(word -> Stream.ofNullable(own.renew(held, self, word)))
+    /** Returns new records for the payloads that differ from the published ones. */
+    List<SignedRecord> payloads(RecordSet stored) {
+        return payloads.values().stream()
+                .flatMap(payload -> Stream.ofNullable(own.signIfChanged(stored, self, payload)))
                 .toList();
     }
 
     /**
-     * Returns new observation records for the peers whose endpoints are known. A peer is behind NAT if its observed address is not among its endpoint addresses.
+     * Returns new observation records for the peers whose endpoints are known. A peer is behind NAT
+     * if its observed address is not among its endpoint addresses.
      */
     List<SignedRecord> observations(
-            View view, RecordSet held, Map<Subject, ObservedEndpoint> sightings) {
+            View view, RecordSet stored, Map<Subject, ObservedEndpoint> observed) {
         var records = new ArrayList<SignedRecord>();
-        for (var sighting : sightings.entrySet()) {
-            var endpoint = view.endpoint(sighting.getKey());
+        for (var entry : observed.entrySet()) {
+            var endpoint = view.endpoint(entry.getKey());
             if (endpoint != null) {
-                var seen = sighting.getValue();
+                var seen = entry.getValue();
                 boolean nat = !endpoint.payload().addresses().contains(seen.address());
-                var says = new Observation(seen.address(), seen.port(), nat);
+                var observation = new Observation(seen.address(), seen.port(), nat);
                 var record =
-                        isNews(held, sighting.getKey(), says)
-                                ? own.renew(held, sighting.getKey(), says)
+                        hasChanged(stored, entry.getKey(), observation)
+                                ? own.signIfChanged(stored, entry.getKey(), observation)
                                 : null;
                 if (record != null) {
                     records.add(record);
@@ -101,10 +104,11 @@ final class LocalRecordSource {
     }
 
     /**
-     * Returns whether an observation differs from the published one. Port changes are ignored, because NAT devices reassign ports arbitrarily.
+     * Returns whether an observation differs from the published one. Port changes are ignored,
+     * because NAT devices reassign ports arbitrarily.
      */
-    private boolean isNews(RecordSet held, Subject peer, Observation seen) {
-        return !(own.standing(held, seen.type(), peer) instanceof Observation known
+    private boolean hasChanged(RecordSet stored, Subject peer, Observation seen) {
+        return !(own.currentPayload(stored, seen.type(), peer) instanceof Observation known
                 && known.address().equals(seen.address())
                 && known.behindNat() == seen.behindNat());
     }

@@ -17,7 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs the records that this node publishes. A new version is signed only when the content changes.
+ * Signs the records that this node publishes. A new version is signed only when the content
+ * changes.
  */
 final class OwnRecords {
     private final Signer signer;
@@ -28,49 +29,50 @@ final class OwnRecords {
         this.versions = versions;
     }
 
-    /**
-     * Ensures that the next version is higher than a version seen on another node.
-     */
+    /** Ensures that the next version is higher than a version seen on another node. */
     void raiseAbove(Version seen) {
         versions.raiseAbove(seen);
     }
 
     /**
-     * Signs all of this node's records again, with versions higher than a version seen on another node.
+     * Signs all of this node's records again, with versions higher than a version seen on another
+     * node.
      */
-    List<SignedRecord> supersede(RecordSet held, Version seen) {
+    List<SignedRecord> supersede(RecordSet stored, Version seen) {
         versions.raiseAbove(seen);
-        var again = new ArrayList<SignedRecord>();
-        for (var statement : held.statements()) {
-            var header = statement.header();
+        var records = new ArrayList<SignedRecord>();
+        for (var decoded : stored.decoded()) {
+            var header = decoded.header();
             if (header.writer().equals(signer.key())) {
-                again.add(
+                records.add(
                         signer.sign(
                                 header.subject(),
                                 header.scope(),
                                 versions.next(),
-                                statement.payload()));
+                                decoded.payload()));
             }
         }
-        return again;
+        return records;
     }
 
     /**
-     * Returns the payload that this node currently publishes for a type and subject. Returns null if there is none, or if there are two conflicting records.
+     * Returns the payload that this node currently publishes for a type and subject. Returns null
+     * if there is none, or if there are two conflicting records.
      */
-    @Nullable Payload standing(RecordSet held, RecordType type, Subject subject) {
+    @Nullable Payload currentPayload(RecordSet stored, RecordType type, Subject subject) {
         var slot = new Slot(new Scope.OfNode(subject), type, subject, signer.key());
-        var records = held.records(slot);
+        var records = stored.records(slot);
         return records.size() == 1
-                ? records.getFirst().statement().map(DecodedRecord::payload).orElse(null)
+                ? records.getFirst().decode().map(DecodedRecord::payload).orElse(null)
                 : null;
     }
 
     /**
-     * Signs a new record in the subject's node scope, or returns null if the current record has the same payload.
+     * Signs a new record in the subject's node scope, or returns null if the current record has the
+     * same payload.
      */
-    @Nullable SignedRecord renew(RecordSet held, Subject subject, Payload payload) {
-        if (payload.equals(standing(held, payload.type(), subject))) {
+    @Nullable SignedRecord signIfChanged(RecordSet stored, Subject subject, Payload payload) {
+        if (payload.equals(currentPayload(stored, payload.type(), subject))) {
             return null;
         }
         return signer.sign(subject, new Scope.OfNode(subject), versions.next(), payload);

@@ -6,10 +6,12 @@ import io.selvedge.model.Version;
 import java.util.function.Consumer;
 
 /**
- * Allocates unique versions for a record key. Versions are reserved in blocks before use, so a crash may skip versions but never repeats one. A reservation must be persisted before a record that uses it is sent.
+ * Allocates unique versions for a record key. Versions are reserved in blocks before use, so a
+ * crash may skip versions but never repeats one. A reservation must be persisted before a record
+ * that uses it is sent.
  */
 final class OwnVersions {
-    private static final int AHEAD = 64;
+    private static final int BLOCK_SIZE = 64;
 
     private final Consumer<Version> reserve;
     private Version last;
@@ -17,6 +19,7 @@ final class OwnVersions {
 
     /**
      * Creates an allocator that continues after an earlier reservation.
+     *
      * @param reserved the highest version that may already have been used
      * @param reserve called with the upper bound of each new reservation
      */
@@ -26,9 +29,7 @@ final class OwnVersions {
         this.reserve = reserve;
     }
 
-    /**
-     * Returns a version that has never been used.
-     */
+    /** Returns a version that has never been used. */
     Version next() {
         if (last.compareTo(reserved) >= 0) {
             reserveFrom(last);
@@ -37,9 +38,7 @@ final class OwnVersions {
         return last;
     }
 
-    /**
-     * Ensures that the next version is higher than a version seen on another node.
-     */
+    /** Ensures that the next version is higher than a version seen on another node. */
     void raiseAbove(Version seen) {
         if (seen.compareTo(last) > 0) {
             reserveFrom(seen);
@@ -51,9 +50,9 @@ final class OwnVersions {
         // Move to the next epoch if the sequence number would overflow, which another user of the
         // key could provoke.
         reserved =
-                from.sequence() < Long.MAX_VALUE - AHEAD
-                        ? new Version(from.epoch(), from.sequence() + AHEAD)
-                        : new Version(from.epoch() + 1, AHEAD);
+                from.sequence() < Long.MAX_VALUE - BLOCK_SIZE
+                        ? new Version(from.epoch(), from.sequence() + BLOCK_SIZE)
+                        : new Version(from.epoch() + 1, BLOCK_SIZE);
         reserve.accept(reserved);
     }
 }

@@ -13,7 +13,7 @@ import io.selvedge.ratelimit.Quota;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
@@ -39,205 +39,215 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that stores, replicates and publishes a node's records and derives its trusted view. It takes inputs, the time and random numbers, and returns effects. An actor drives it in production, and the simulator drives it in tests.
- * <p>Not thread-safe. The caller must execute effects in order, so that versions are reserved and records are on disk before they are sent. If an effect fails, discard the replica and create a new one from disk.
+ * The state machine that stores, replicates and publishes a node's records and derives its trusted
+ * view. It takes inputs, the time and random numbers, and returns effects. An actor drives it in
+ * production, and the simulator drives it in tests.
+ *
+ * <p>Not thread-safe. The caller must execute effects in order, so that versions are reserved and
+ * records are on disk before they are sent. If an effect fails, discard the replica and create a
+ * new one from disk.
  */
 public final class RecordReplica {
-    /**
-     * The interval between a node's LAN announcements, in ticks.
-     */
+    /** The interval between a node's LAN announcements, in ticks. */
     static final int ANNOUNCE_TICKS = 20;
 
     /**
-     * The maximum number of new or invalid LAN announcements processed per tick. Known records need no signature check and are not counted, so replaying old announcements cannot block LAN discovery.
+     * The maximum number of new or invalid LAN announcements processed per tick. Known records need
+     * no signature check and are not counted, so replaying old announcements cannot block LAN
+     * discovery.
      */
-    static final int OVERHEARD_MAX = 64;
+    static final int MAX_ANNOUNCEMENTS_PER_TICK = 64;
 
-    private static final int SEALED_MAX = 64;
+    private static final int SIGNED_CACHE_SIZE = 64;
 
-    private final Self self;
+    private final Identity self;
     private final Verifier verifier;
     private final Gossip gossip;
     private final DatagramGate gate;
     private final OwnRecords own;
-    private final LocalRecordSource said;
-    private final DuplicateKeyGuard supersession = new DuplicateKeyGuard();
-    private final AuthorityHandover succession;
+    private final LocalRecordSource localRecords;
+    private final DuplicateKeyGuard duplicateKeyGuard = new DuplicateKeyGuard();
+    private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
-    private final RefusalCounts refusals = new RefusalCounts();
-    private final TreeSet<Subject> reached = new TreeSet<>();
+    private final RejectionCounts rejections = new RejectionCounts();
+    private final TreeSet<Subject> reachable = new TreeSet<>();
     private final TreeSet<Scope> changed = new TreeSet<>();
     private final List<FabricEffect> effects = new ArrayList<>();
-    private final BoundedCache<GossipMessage, Bytes> sealed = new BoundedCache<>(SEALED_MAX);
+    private final BoundedCache<GossipMessage, Bytes> signed = new BoundedCache<>(SIGNED_CACHE_SIZE);
 
     /**
-     * The datagrams signed for the current input, cached because a cloud node pushes the same message to hundreds of peers.
+     * The datagrams signed for the current input, cached because a cloud node pushes the same
+     * message to hundreds of peers.
      */
-    private final Map<GossipMessage, Bytes> sealedNow = new HashMap<>();
+    private final Map<GossipMessage, Bytes> signedThisInput = new HashMap<>();
 
-    private Gossip.Neighbours met = new Gossip.Neighbours("", RateClass.EDGE, new TreeMap<>());
+    private Gossip.NeighboursChanged neighbours =
+            new Gossip.NeighboursChanged("", RateClass.EDGE, new TreeMap<>());
     private View view;
     private List<IpAddress> underlay = List.of();
-    private boolean mayHaveMoved = true;
+    private boolean ownRecordsDirty = true;
     private long ticks;
-    private int overheard;
-    private boolean handed;
+    private int announcementsThisTick;
+    private boolean fromTrustedSource;
 
     /**
      * The identity of the local node.
+     *
      * @param signer signs with the node's record key
      * @param root the root key, which is the trust anchor of the fabric
      */
-    public record Self(Subject subject, Signer signer, RecordKey root) {}
+    public record Identity(Subject subject, Signer signer, RecordKey root) {}
 
     /**
      * Restores a replica from the records on disk.
-     * @param reserved the last {@link FabricEffect.Reserve} of any earlier incarnation, or (1, 0) if there was none
+     *
+     * @param reserved the last {@link FabricEffect.Reserve} of any earlier incarnation, or (1, 0)
+     *     if there was none
      */
     public RecordReplica(
-            Self self,
-            RecordSet held,
+            Identity self,
+            RecordSet stored,
             Version reserved,
             Verifier verifier,
             GossipSettings settings) {
         this.self = self;
         this.verifier = verifier;
         this.gate = new DatagramGate(self.subject(), verifier, settings);
-        this.gossip = new Gossip(Set.of(self.signer().key()), held, this::isGenuine, settings);
-        var above = highest(held, reserved);
+        this.gossip =
+                new Gossip(Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
+        var above = highest(stored, reserved);
         this.own =
                 new OwnRecords(
                         self.signer(),
                         new OwnVersions(
                                 above, upTo -> effects.add(new FabricEffect.Reserve(upTo))));
-        this.said = new LocalRecordSource(own, self.subject());
-        this.succession = new AuthorityHandover(self.subject(), self.root());
+        this.localRecords = new LocalRecordSource(own, self.subject());
+        this.handover = new AuthorityHandover(self.subject(), self.root());
         this.view =
                 View.of(
-                        held.scopes().stream()
-                                .filter(scope -> !scope.isShelf())
-                                .flatMap(scope -> held.statements(scope).stream())
+                        stored.scopes().stream()
+                                .filter(scope -> !scope.isServiceShard())
+                                .flatMap(scope -> stored.decoded(scope).stream())
                                 .toList(),
                         self.root());
     }
 
-    /**
-     * Returns the node's current trusted view.
-     */
+    /** Returns the node's current trusted view. */
     public View view() {
         return view;
     }
 
-    /**
-     * Returns the stored records. The caller must not modify them.
-     */
+    /** Returns the stored records. The caller must not modify them. */
     public RecordSet records() {
         return gossip.records();
     }
 
-    /**
-     * Returns whether this node appears to have the same records as its neighbours.
-     */
-    public boolean agrees() {
-        return gossip.agrees();
+    /** Returns whether this node appears to have the same records as its neighbours. */
+    public boolean isInSync() {
+        return gossip.isInSync();
     }
 
     /**
-     * Returns the number of rejections since startup by reason. Reasons that never occurred are omitted.
+     * Returns the number of rejections since startup by reason. Reasons that never occurred are
+     * omitted.
      */
-    public SortedMap<Refusal, Long> refusals() {
-        return refusals.all();
+    public SortedMap<RejectionReason, Long> rejections() {
+        return rejections.all();
+    }
+
+    /** Returns whether a message from the neighbour arrived within the given duration. */
+    public boolean wasSeenWithin(Duration window, Subject neighbour, Instant now) {
+        return gossip.wasSeenWithin(window, neighbour, now);
     }
 
     /**
-     * Returns whether a message from the neighbour arrived within the given duration.
+     * Evicts record bodies from the heap. Call this after all effects have been executed, when all
+     * records are on disk.
      */
-    public boolean isHeardWithin(Duration lately, Subject neighbour, Instant now) {
-        return gossip.isHeardWithin(lately, neighbour, now);
+    public void evictBodies() {
+        gossip.records().evictBodies();
     }
 
     /**
-     * Evicts record bodies from the heap. Call this after all effects have been executed, when all records are on disk.
-     */
-    public void settle() {
-        gossip.records().settle();
-    }
-
-    /**
-     * Merges the records received during enrollment and computes the initial view. Must be called before any input is processed.
+     * Merges the records received during enrollment and computes the initial view. Must be called
+     * before any input is processed.
      */
     public List<FabricEffect> start(
-            Collection<SignedRecord> enrolment, Instant now, RandomGenerator random) {
+            Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
         gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
-        gossip(new Gossip.Buried(DeadRecords.all(records(), view), this::isDead), now, random);
-        publish(enrolment, now, random);
-        believe(now, random);
-        return taken();
+        gossip(
+                new Gossip.GarbageFound(GarbageRecordFinder.all(records(), view), this::isGarbage),
+                now,
+                random);
+        publish(enrollment, now, random);
+        updateView(now, random);
+        return drainEffects();
     }
 
-/**
-     * Processes one input and returns the effects that the caller must execute in order.
-     */
+    /** Processes one input and returns the effects that the caller must execute in order. */
     public List<FabricEffect> on(FabricInput input, Instant now, RandomGenerator random) {
         switch (input) {
             case FabricInput.Tick _ -> tick(now, random);
             case FabricInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
-            case FabricInput.Detoured(var peer) -> send(peer, new GossipMessage.Detour());
-            case FabricInput.Overrun(var datagrams) -> refusals.add(Refusal.OVERRUN, datagrams);
-            case FabricInput.Overheard(var announcement) -> overhear(announcement, now, random);
-            case FabricInput.Reached(var peers) -> {
-                reached.clear();
-                reached.addAll(peers);
-                meet(now, random);
+            case FabricInput.DirectPathLeft(var peer) -> send(peer, new GossipMessage.Detour());
+            case FabricInput.QueueOverflowed(var datagrams) ->
+                    rejections.add(RejectionReason.QUEUE_FULL, datagrams);
+            case FabricInput.AnnouncementReceived(var announcement) ->
+                    receiveAnnouncement(announcement, now, random);
+            case FabricInput.ReachablePeersChanged(var peers) -> {
+                reachable.clear();
+                reachable.addAll(peers);
+                updateNeighbours(now, random);
             }
-            case FabricInput.Sighted(var peers) ->
-                    write(said.observations(view, records(), peers), now, random);
-            case FabricInput.Underlay(var addresses) -> {
+            case FabricInput.EndpointsObserved(var peers) ->
+                    write(localRecords.observations(view, records(), peers), now, random);
+            case FabricInput.UnderlayChanged(var addresses) -> {
                 if (!addresses.equals(underlay)) {
                     underlay = addresses;
-                    mayHaveMoved = true;
+                    ownRecordsDirty = true;
                 }
                 writeOwn(now, random);
             }
             case FabricInput.Published(var records) -> publish(records, now, random);
-            case FabricInput.Said(var payload) -> {
-                said.say(payload);
-                mayHaveMoved = true;
+            case FabricInput.LocalRecordChanged(var payload) -> {
+                localRecords.put(payload);
+                ownRecordsDirty = true;
                 writeOwn(now, random);
             }
         }
         if (!changed.isEmpty()) {
-            believe(now, random);
+            updateView(now, random);
         }
         // Services are not read in start(), because that would delay tunnel setup.
         var served = services.read(records(), view.trust());
         if (served != null) {
-            effects.add(new FabricEffect.Serve(served));
+            effects.add(new FabricEffect.ServicesUpdated(served));
         }
-        return taken();
+        return drainEffects();
     }
 
     /**
-     * Merges records from a trusted source. Revocations of an authority are not deferred, because the source is responsible for providing the successor's records.
+     * Merges records from a trusted source. Revocations of an authority are not deferred, because
+     * the source is responsible for providing the successor's records.
      */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
-        handed = true;
+        fromTrustedSource = true;
         gossip(new Gossip.Published(records), now, random);
-        handed = false;
+        fromTrustedSource = false;
     }
 
     private void tick(Instant now, RandomGenerator random) {
         ticks++;
-        overheard = 0;
-        if (succession.tick(!reached.isEmpty())) {
-            gossip(new Gossip.Quoted(this::quota), now, random);
+        announcementsThisTick = 0;
+        if (handover.tick(!reachable.isEmpty())) {
+            gossip(new Gossip.QuotasChanged(this::quota), now, random);
         }
         gossip(new Gossip.Tick(), now, random);
-        switch (supersession.tick()) {
+        switch (duplicateKeyGuard.tick()) {
             case DuplicateKeyGuard.Wait _ -> {}
-            case DuplicateKeyGuard.GoAbove(var seen) ->
+            case DuplicateKeyGuard.Republish(var seen) ->
                     gossip(new Gossip.Published(own.supersede(records(), seen)), now, random);
-            case DuplicateKeyGuard.FallSilent(var seen) ->
+            case DuplicateKeyGuard.StopPublishing(var seen) ->
                     effects.add(new FabricEffect.DuplicateIdentity(seen));
         }
         writeOwn(now, random);
@@ -248,93 +258,93 @@ public final class RecordReplica {
 
     private void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
         switch (gate.admit(view, from, bytes, now)) {
-            case DatagramGate.TurnedAway(var cause, var why) -> refuse(from.toString(), cause, why);
+            case DatagramGate.Rejected(var cause, var detail) ->
+                    reject(from.toString(), cause, detail);
             case DatagramGate.Admitted(var node, GossipMessage.Detour _) ->
-                    effects.add(new FabricEffect.DetourHeard(node));
+                    effects.add(new FabricEffect.PeerLeftDirectPath(node));
             case DatagramGate.Admitted(var node, var message) -> {
                 gossip(new Gossip.Received(node, message), now, random);
                 if (effects.stream()
                         .anyMatch(each ->
-                                each instanceof FabricEffect.Refused(_, var cause, _)
-                                        && cause == Refusal.RATE)) {
-                    gate.fine(view, node, message, this::isNews);
+                                each instanceof FabricEffect.Rejected(_, var cause, _)
+                                        && cause == RejectionReason.RATE)) {
+                    gate.penalize(view, node, message, this::isNew);
                 }
             }
         }
     }
 
-    private void overhear(Bytes announcement, Instant now, RandomGenerator random) {
-        switch (Announcement.read(announcement)) {
-            case Announcement.Unusable(var why) -> {
-                if (mayOverhear()) {
-                    refuse("lan", Refusal.MALFORMED, why);
+    private void receiveAnnouncement(Bytes announcement, Instant now, RandomGenerator random) {
+        switch (LanAnnouncement.parse(announcement)) {
+            case LanAnnouncement.Invalid(var detail) -> {
+                if (tryCountAnnouncement()) {
+                    reject("lan", RejectionReason.MALFORMED, detail);
                 }
             }
-            case Announcement.Heard(var node, _) when node.equals(self.subject()) -> {}
-            case Announcement.Heard(var node, var records) -> {
-                var news = records.stream().filter(this::isNews).map(SignedRecord::bytes).toList();
-                if (!news.isEmpty() && mayOverhear()) {
-                    gossip(new Gossip.Overheard(node, news), now, random);
+            case LanAnnouncement.Parsed(var node, _) when node.equals(self.subject()) -> {}
+            case LanAnnouncement.Parsed(var node, var records) -> {
+                var newRecords =
+                        records.stream().filter(this::isNew).map(SignedRecord::bytes).toList();
+                if (!newRecords.isEmpty() && tryCountAnnouncement()) {
+                    gossip(new Gossip.LanRecordsReceived(node, newRecords), now, random);
                 }
             }
         }
     }
 
-    private boolean mayOverhear() {
-        boolean may = ++overheard <= OVERHEARD_MAX;
-        if (!may) {
-            refusals.add(Refusal.RATE, 1); // emit no effect, so that a flood does not fill the log
+    private boolean tryCountAnnouncement() {
+        boolean allowed = ++announcementsThisTick <= MAX_ANNOUNCEMENTS_PER_TICK;
+        if (!allowed) {
+            rejections.add(
+                    RejectionReason.RATE,
+                    1); // emit no effect, so that a flood does not fill the log
         }
-        return may;
+        return allowed;
     }
 
-    private boolean isNews(SignedRecord record) {
-        return switch (records().judge(record)) {
+    private boolean isNew(SignedRecord record) {
+        return switch (records().previewMerge(record)) {
             case ACCEPTED, EQUIVOCATION -> true;
             case ALREADY_KNOWN, SUPERSEDED -> false;
         };
     }
 
-    /**
-     * Updates the gossip neighbours if reachability or a grant has changed.
-     */
-    private void meet(Instant now, RandomGenerator random) {
-        var near = new TreeMap<Subject, Gossip.Nearness>();
-        reached.forEach(peer -> near.put(peer, nearness(peer)));
-        var own = nearness(self.subject());
-        if (!near.equals(met.live()) || own.tier() != met.tier()) {
-            met = new Gossip.Neighbours(own.site(), own.tier(), near);
-            gossip(met, now, random);
+    /** Updates the gossip neighbours if reachability or a grant has changed. */
+    private void updateNeighbours(Instant now, RandomGenerator random) {
+        var infos = new TreeMap<Subject, Gossip.NeighbourInfo>();
+        reachable.forEach(peer -> infos.put(peer, neighbourInfo(peer)));
+        var own = neighbourInfo(self.subject());
+        if (!infos.equals(neighbours.live()) || own.rateClass() != neighbours.rateClass()) {
+            neighbours = new Gossip.NeighboursChanged(own.site(), own.rateClass(), infos);
+            gossip(neighbours, now, random);
         }
     }
 
-    private Gossip.Nearness nearness(Subject node) {
+    private Gossip.NeighbourInfo neighbourInfo(Subject node) {
         var grant = view.grant(node);
         return grant == null
-                ? new Gossip.Nearness("", RateClass.EDGE)
-                : new Gossip.Nearness(grant.payload().site(), RateClass.of(grant.payload()));
+                ? new Gossip.NeighbourInfo("", RateClass.EDGE)
+                : new Gossip.NeighbourInfo(grant.payload().site(), RateClass.of(grant.payload()));
     }
 
-    /**
-     * Publishes the node's own records if they may have changed.
-     */
+    /** Publishes the node's own records if they may have changed. */
     private void writeOwn(Instant now, RandomGenerator random) {
-        if (!mayHaveMoved) {
+        if (!ownRecordsDirty) {
             return;
         }
-        mayHaveMoved = false;
+        ownRecordsDirty = false;
         if (view.isRevoked(self.signer().key())
-                || view.deaths(new Scope.OfNode(self.subject())).gone()) {
+                || view.gcRules(new Scope.OfNode(self.subject())).nodeRemoved()) {
             return; // no node would accept the records
         }
-        write(said.words(records()), now, random);
-        if (write(said.endpoint(view, records(), underlay), now, random)) {
+        write(localRecords.payloads(records()), now, random);
+        if (write(localRecords.endpoint(view, records(), underlay), now, random)) {
             announce();
         }
     }
 
     private boolean write(List<SignedRecord> records, Instant now, RandomGenerator random) {
-        if (records.isEmpty() || supersession.isSilent()) {
+        if (records.isEmpty() || duplicateKeyGuard.isDuplicateDetected()) {
             return false;
         }
         gossip(new Gossip.Published(records), now, random);
@@ -342,113 +352,118 @@ public final class RecordReplica {
     }
 
     /**
-     * Passes an input to gossip, translates the resulting effects, and tracks the scopes that changed.
+     * Passes an input to gossip, translates the resulting effects, and tracks the scopes that
+     * changed.
      */
     private void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
         for (var effect : gossip.on(input, now, random)) {
             switch (effect) {
                 case Gossip.Stored(var records) -> {
                     effects.add(new FabricEffect.Store(records));
-                    records.forEach(this::note);
+                    records.forEach(this::markChanged);
                 }
                 case Gossip.Dropped(var records) -> {
-                    effects.add(new FabricEffect.Forget(records));
-                    records.forEach(this::note);
+                    effects.add(new FabricEffect.Delete(records));
+                    records.forEach(this::markChanged);
                 }
-                case Gossip.Lost _ -> mayHaveMoved = true; // the node's own endpoint may be among the
-                                                           // lost records
+                case Gossip.CorruptionDetected _ ->
+                        ownRecordsDirty = true; // the node's own endpoint may be among the
+                // lost records
                 case Gossip.Send(var to, var message) -> send(to, message);
-                case Gossip.Refused(var from, var cause, var detail) ->
-                        refuse(from.toString(), cause, detail);
-                case Gossip.SelfAhead(_, var version) -> {
+                case Gossip.Rejected(var from, var cause, var detail) ->
+                        reject(from.toString(), cause, detail);
+                case Gossip.OwnVersionConflict(_, var version) -> {
                     own.raiseAbove(version); // records signed in the meantime must not reuse a
-                                             // version
-                    supersession.seen(version);
+                    // version
+                    duplicateKeyGuard.seen(version);
                 }
             }
         }
     }
 
-    private void note(SignedRecord record) {
-        if (record.scope().isShelf()) {
-            services.note(record);
+    private void markChanged(SignedRecord record) {
+        if (record.scope().isServiceShard()) {
+            services.markChanged(record);
         } else {
             changed.add(record.scope());
         }
     }
 
-    private void refuse(String from, Refusal cause, String detail) {
-        refusals.add(cause, 1);
-        effects.add(new FabricEffect.Refused(from, cause, detail));
+    private void reject(String from, RejectionReason cause, String detail) {
+        rejections.add(cause, 1);
+        effects.add(new FabricEffect.Rejected(from, cause, detail));
     }
 
     private void send(Subject to, GossipMessage message) {
         var grant = view.grant(to);
         if (grant != null) {
-            effects.add(new FabricEffect.Send(grant.payload().fabricAddress(), sealed(message)));
+            effects.add(new FabricEffect.Send(grant.payload().fabricAddress(), signed(message)));
         }
     }
 
     /**
-     * Returns the signed datagram for a message, cached if possible. An idle node repeats the same messages, and signing takes about 1 ms on an edge.
+     * Returns the signed datagram for a message, cached if possible. An idle node repeats the same
+     * messages, and signing takes about 1 ms on an edge.
      */
-    private Bytes sealed(GossipMessage message) {
+    private Bytes signed(GossipMessage message) {
         return switch (message) {
             case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
-                    sealed.get(message, said -> SignedDatagram.seal(self.signer(), said));
+                    signed.get(message, body -> SignedDatagram.sign(self.signer(), body));
             default ->
-                    sealedNow.computeIfAbsent(
-                            message, said -> SignedDatagram.seal(self.signer(), said));
+                    signedThisInput.computeIfAbsent(
+                            message, body -> SignedDatagram.sign(self.signer(), body));
         };
     }
 
     private void announce() {
         var announcement =
-                Announcement.of(records().records(new Scope.OfNode(self.subject())), view);
+                LanAnnouncement.of(records().records(new Scope.OfNode(self.subject())), view);
         if (announcement != null) {
             effects.add(new FabricEffect.Announce(announcement));
         }
     }
 
     /**
-     * Recomputes the view from the changed scopes, then updates subscriptions, quotas and ACLs, and deletes garbage records.
+     * Recomputes the view from the changed scopes, then updates subscriptions, quotas and ACLs, and
+     * deletes garbage records.
      */
-    private void believe(Instant now, RandomGenerator random) {
+    private void updateView(Instant now, RandomGenerator random) {
         while (!changed.isEmpty()) {
             var before = view;
-            var held = new TreeMap<Scope, List<DecodedRecord>>();
-            changed.forEach(scope -> held.put(scope, statements(scope)));
+            var stored = new TreeMap<Scope, List<DecodedRecord>>();
+            changed.forEach(scope -> stored.put(scope, decodedRecords(scope)));
             changed.clear();
-            view = view.update(held);
-            mayHaveMoved = true;
+            view = view.update(stored);
+            ownRecordsDirty = true;
             gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
-            var dead = DeadRecords.since(before, held.keySet(), records(), view);
-            if (!dead.isEmpty()) {
-                gossip(new Gossip.Buried(dead, this::isDead), now, random);
+            var garbage = GarbageRecordFinder.since(before, stored.keySet(), records(), view);
+            if (!garbage.isEmpty()) {
+                gossip(new Gossip.GarbageFound(garbage, this::isGarbage), now, random);
             }
         }
-        gossip(new Gossip.Quoted(this::quota), now, random);
-        gossip(new Gossip.Cleared(view::clearance), now, random);
-        meet(now, random);
-        effects.add(new FabricEffect.Believe(view));
+        gossip(new Gossip.QuotasChanged(this::quota), now, random);
+        gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
+        updateNeighbours(now, random);
+        effects.add(new FabricEffect.ViewUpdated(view));
     }
 
     /**
-     * Returns the decoded records of a scope, including previously read records that became corrupt on disk and are not yet repaired.
+     * Returns the decoded records of a scope, including previously read records that became corrupt
+     * on disk and are not yet repaired.
      */
-    private List<DecodedRecord> statements(Scope scope) {
-        var statements = new ArrayList<>(records().statements(scope));
+    private List<DecodedRecord> decodedRecords(Scope scope) {
+        var decodedRecords = new ArrayList<>(records().decoded(scope));
         var lost = records().losses(scope);
         if (!lost.isEmpty()) {
-            view.held(scope).stream()
-                    .filter(said ->
-                            said.header()
+            view.stored(scope).stream()
+                    .filter(decoded ->
+                            decoded.header()
                                             .version()
-                                            .equals(lost.get(Sha256.of(said.header().slot())))
-                                    && !statements.contains(said))
-                    .forEach(statements::add);
+                                            .equals(lost.get(Sha256.of(decoded.header().slot())))
+                                    && !decodedRecords.contains(decoded))
+                    .forEach(decodedRecords::add);
         }
-        return statements;
+        return decodedRecords;
     }
 
     private @Nullable Quota quota(RecordKey writer) {
@@ -464,34 +479,36 @@ public final class RecordReplica {
         return switch (RateClass.of(grant.payload())) {
             case EDGE, AGENT -> Quota.NODE;
             case CONNECTOR ->
-                    nearness(self.subject()).hub() ? Quota.betweenHubs(nodes) : Quota.ofHub(nodes);
-            case AUTHORITY -> Quota.ofHub(nodes);
+                    neighbourInfo(self.subject()).isConnectorOrAuthority()
+                            ? Quota.betweenCloudNodes(nodes)
+                            : Quota.forCloudNode(nodes);
+            case AUTHORITY -> Quota.forCloudNode(nodes);
         };
     }
 
-    /**
-     * Returns whether a record is garbage or is a revocation that must be deferred.
-     */
-    private boolean isDead(SignedRecord record) {
-        return view.isDead(record) || (!handed && succession.isAwaited(record, view, reached));
+    /** Returns whether a record is garbage or is a revocation that must be deferred. */
+    private boolean isGarbage(SignedRecord record) {
+        return view.isGarbage(record)
+                || (!fromTrustedSource && handover.shouldDefer(record, view, reachable));
     }
 
-    private boolean isGenuine(SignedRecord record) {
+    private boolean hasValidSignature(SignedRecord record) {
         return verifier.verify(record);
     }
 
-    private List<FabricEffect> taken() {
-        var taken = List.copyOf(effects);
+    private List<FabricEffect> drainEffects() {
+        var drainEffects = List.copyOf(effects);
         effects.clear();
-        sealedNow.clear();
-        return taken;
+        signedThisInput.clear();
+        return drainEffects;
     }
 
     /**
-     * Returns the higher of the reserved version and the highest stored version, in case the reservation on disk is out of date.
+     * Returns the higher of the reserved version and the highest stored version, in case the
+     * reservation on disk is out of date.
      */
-    private Version highest(RecordSet held, Version reserved) {
-        var known = held.highestOf(self.signer().key());
+    private Version highest(RecordSet stored, Version reserved) {
+        var known = stored.highestVersion(self.signer().key());
         return known == null || known.compareTo(reserved) < 0 ? reserved : known;
     }
 }

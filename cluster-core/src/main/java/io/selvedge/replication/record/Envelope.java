@@ -12,17 +12,20 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a message between nodes with the sender's key and a signature that is valid for only one kind of message.
- * <p>To read a message, call {@link #parse}, check {@link #sender}, and then call {@link #open}. Messages from unknown senders can thus be rejected cheaply, and unverified content is never decoded.
+ * Wraps a message between nodes with the sender's key and a signature that is valid for only one
+ * kind of message.
+ *
+ * <p>To read a message, call {@link #parse}, check {@link #sender}, and then call {@link #open}.
+ * Messages from unknown senders can thus be rejected cheaply, and unverified content is never
+ * decoded.
  */
 public final class Envelope {
-    /**
-     * The maximum number of bytes that an envelope adds to a message.
-     */
+    /** The maximum number of bytes that an envelope adds to a message. */
     public static final int OVERHEAD = 32 + 64 + 12;
 
     /**
-     * The maximum datagram size in bytes, enough for one record of maximum size or several small records.
+     * The maximum datagram size in bytes, enough for one record of maximum size or several small
+     * records.
      */
     public static final int SIZE_MAX = RecordCodec.RECORD_SIZE_MAX + OVERHEAD + 16;
 
@@ -30,7 +33,8 @@ public final class Envelope {
     private final GossipCodec.Datagram parts;
 
     /**
-     * The kind of message in an envelope. Each kind has its own signature context, so a signature cannot be reused for another kind or for a record.
+     * The kind of message in an envelope. Each kind has its own signature context, so a signature
+     * cannot be reused for another kind or for a record.
      */
     public enum Kind {
         GOSSIP("selvedge datagram 1\0"),
@@ -48,18 +52,17 @@ public final class Envelope {
         this.parts = parts;
     }
 
-    /**
-     * Signs a message body and returns the datagram to send.
-     */
-    public static Bytes seal(Kind kind, Signer sender, Bytes body) {
-        var signature = sender.sign(signed(kind, sender.key(), body));
+    /** Signs a message body and returns the datagram to send. */
+    public static Bytes sign(Kind kind, Signer sender, Bytes body) {
+        var signature = sender.sign(signingInput(kind, sender.key(), body));
         return GossipCodec.encode(new GossipCodec.Datagram(sender.key(), signature, body));
     }
 
     public static Envelope parse(Kind kind, Bytes datagram) throws MalformedRecord {
         if (datagram.size() > SIZE_MAX) {
             throw new MalformedRecord(
-                    "datagram", "has %d bytes; the limit is %d".formatted(datagram.size(), SIZE_MAX));
+                    "datagram",
+                    "has %d bytes; the limit is %d".formatted(datagram.size(), SIZE_MAX));
         }
         return new Envelope(kind, GossipCodec.decodeDatagram(datagram));
     }
@@ -68,17 +71,15 @@ public final class Envelope {
         return parts.sender();
     }
 
-    /**
-     * Verifies the signature and returns the message body, or null if the signature is invalid.
-     */
+    /** Verifies the signature and returns the message body, or null if the signature is invalid. */
     public @Nullable Bytes open(Verifier verifier) {
         var body = parts.body();
-        return verifier.verify(sender(), signed(kind, sender(), body), parts.signature())
+        return verifier.verify(sender(), signingInput(kind, sender(), body), parts.signature())
                 ? body
                 : null;
     }
 
-    private static Bytes signed(Kind kind, RecordKey sender, Bytes body) {
+    private static Bytes signingInput(Kind kind, RecordKey sender, Bytes body) {
         byte[] context = kind.context.getBytes(StandardCharsets.US_ASCII);
         var bytes = ByteBuffer.allocate(context.length + 32 + body.size());
         bytes.put(context).put(sender.bytes().toArray()).put(body.toArray());

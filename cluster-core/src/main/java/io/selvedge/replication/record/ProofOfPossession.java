@@ -16,8 +16,13 @@ import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
 
 /**
- * Proves that the owner of a node's record key and IKE key allows a specific authority to grant them. The proof consists of a signature by each key over both public keys and the authority's key. Another site authority can copy the public keys into its own grant, but cannot produce the proof.
- * <p>The proof is optional, because older grants have none. A grant with an invalid proof is rejected like a record with an invalid signature, so the proof in a stored grant is always valid.
+ * Proves that the owner of a node's record key and IKE key allows a specific authority to grant
+ * them. The proof consists of a signature by each key over both public keys and the authority's
+ * key. Another site authority can copy the public keys into its own grant, but cannot produce the
+ * proof.
+ *
+ * <p>The proof is optional, because older grants have none. A grant with an invalid proof is
+ * rejected like a record with an invalid signature, so the proof in a stored grant is always valid.
  */
 public final class ProofOfPossession {
     /**
@@ -31,16 +36,17 @@ public final class ProofOfPossession {
     private ProofOfPossession() {}
 
     /**
-     * Creates the proof for an authority that the keys of {@code node} and {@code ikePrivate} belong to the same node.
+     * Creates the proof for an authority that the keys of {@code node} and {@code ikePrivate}
+     * belong to the same node.
      */
     public static Bytes prove(Signer node, IkeKey ike, PrivateKey ikePrivate, RecordKey authority) {
-        var said = said(authority, node.key(), ike);
+        var signingInput = signingInput(authority, node.key(), ike);
         try {
             var signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(ikePrivate);
-            signature.update(said.toArray());
+            signature.update(signingInput.toArray());
             byte[] byIke = signature.sign();
-            byte[] byRecordKey = node.sign(said).toArray();
+            byte[] byRecordKey = node.sign(signingInput).toArray();
             return Bytes.of(
                     ByteBuffer.allocate(byRecordKey.length + byIke.length)
                             .put(byRecordKey)
@@ -53,32 +59,34 @@ public final class ProofOfPossession {
     }
 
     /**
-     * Returns whether the proof shows that the owner of both keys allows the authority to grant them.
+     * Returns whether the proof shows that the owner of both keys allows the authority to grant
+     * them.
      */
-    public static boolean holds(
+    public static boolean verify(
             RecordKey authority, RecordKey node, IkeKey ike, Bytes proof, Verifier verifier) {
         if (proof.size() <= RECORD_SIGNATURE_SIZE) {
             return false;
         }
         byte[] both = proof.toArray();
-        var said = said(authority, node, ike);
+        var signingInput = signingInput(authority, node, ike);
         var byRecordKey = ByteBuffer.allocate(RECORD_SIGNATURE_SIZE);
         byRecordKey.put(both, 0, RECORD_SIGNATURE_SIZE);
-        return verifier.verify(node, said, Bytes.of(byRecordKey.array()))
-                && signed(ike, said, both);
+        return verifier.verify(node, signingInput, Bytes.of(byRecordKey.array()))
+                && verifyIkeSignature(ike, signingInput, both);
     }
 
     /**
-     * Returns false if the record is a grant with an invalid proof of possession, and true otherwise.
+     * Returns false if the record is a grant with an invalid proof of possession, and true
+     * otherwise.
      */
-    static boolean isHonest(SignedRecord record, Verifier verifier) {
+    static boolean isValidOrAbsent(SignedRecord record, Verifier verifier) {
         if (!record.header().type().equals(RecordType.NODE_GRANT)) {
             return true;
         }
-        var said = record.statement().map(DecodedRecord::payload).orElse(null);
-        return !(said instanceof NodeGrant grant)
+        var payload = record.decode().map(DecodedRecord::payload).orElse(null);
+        return !(payload instanceof NodeGrant grant)
                 || grant.possession().size() == 0
-                || holds(
+                || verify(
                         record.header().writer(),
                         grant.recordKey(),
                         grant.ikeKey(),
@@ -86,14 +94,14 @@ public final class ProofOfPossession {
                         verifier);
     }
 
-    private static boolean signed(IkeKey ike, Bytes said, byte[] proof) {
+    private static boolean verifyIkeSignature(IkeKey ike, Bytes signingInput, byte[] proof) {
         try {
             var key =
                     KeyFactory.getInstance("EC")
                             .generatePublic(new X509EncodedKeySpec(ike.spki().toArray()));
             var verification = Signature.getInstance("SHA256withECDSA");
             verification.initVerify(key);
-            verification.update(said.toArray());
+            verification.update(signingInput.toArray());
             return verification.verify(
                     proof, RECORD_SIGNATURE_SIZE, proof.length - RECORD_SIGNATURE_SIZE);
         } catch (GeneralSecurityException noKeyOrNoSignature) {
@@ -101,7 +109,7 @@ public final class ProofOfPossession {
         }
     }
 
-    private static Bytes said(RecordKey authority, RecordKey node, IkeKey ike) {
+    private static Bytes signingInput(RecordKey authority, RecordKey node, IkeKey ike) {
         var spki = ike.spki().toArray();
         return Bytes.of(
                 ByteBuffer.allocate(CONTEXT.length + 64 + spki.length)

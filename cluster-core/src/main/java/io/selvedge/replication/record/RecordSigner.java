@@ -8,15 +8,14 @@ import java.security.PrivateKey;
 import java.security.interfaces.EdECPrivateKey;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
-/**
- * The production {@link Signer}, which signs with an Ed25519 key pair (RFC 8032). Thread-safe.
- */
+/** The production {@link Signer}, which signs with an Ed25519 key pair (RFC 8032). Thread-safe. */
 public final class RecordSigner implements Signer {
     private final byte[] secret;
     private final RecordKey key;
 
     /**
      * Creates a signer from a private key and its public key.
+     *
      * @throws IllegalArgumentException if the private key is not an Ed25519 key
      */
     public RecordSigner(PrivateKey privateKey, RecordKey key) {

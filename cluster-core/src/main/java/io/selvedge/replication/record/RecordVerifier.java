@@ -11,7 +11,8 @@ import org.bouncycastle.math.ec.rfc8032.Ed25519.PublicPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the Ed25519 signatures (RFC 8032) of records. It does not check whether the writer is authorized. Not thread-safe, because it caches a bounded number of parsed keys.
+ * Verifies the Ed25519 signatures (RFC 8032) of records. It does not check whether the writer is
+ * authorized. Not thread-safe, because it caches a bounded number of parsed keys.
  */
 public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
     private static final int KEYS_MAX = 1_024;
@@ -24,7 +25,8 @@ public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
     }
 
     /**
-     * Returns whether the signature is valid. Also returns false if the key is not a valid curve point.
+     * Returns whether the signature is valid. Also returns false if the key is not a valid curve
+     * point.
      */
     @Override
     public boolean verify(RecordKey key, Bytes bytes, Bytes signature) {

@@ -13,9 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Arrays;
 
-/**
- * Computes SHA-256 hashes of bytes and of record identifiers.
- */
+/** Computes SHA-256 hashes of bytes and of record identifiers. */
 public final class Sha256 {
     private Sha256() {}
 
@@ -24,7 +22,8 @@ public final class Sha256 {
     }
 
     /**
-     * Returns the truncated hash of a slot. Strings are prefixed with their length, so that different slots never produce the same input.
+     * Returns the truncated hash of a slot. Strings are prefixed with their length, so that
+     * different slots never produce the same input.
      */
     public static Bytes of(Slot slot) {
         var digest = Digests.sha256();
@@ -32,17 +31,17 @@ public final class Sha256 {
         update(digest, slot.subject().toString());
         digest.update(ByteBuffer.allocate(4).putInt(slot.type().number()).flip());
         digest.update(slot.writer().bytes().toArray());
-        return shortened(digest);
+        return truncated(digest);
     }
 
     public static Bytes of(RecordType type, Subject subject) {
         var digest = Digests.sha256();
         digest.update(ByteBuffer.allocate(4).putInt(type.number()).flip());
         update(digest, subject.toString());
-        return shortened(digest);
+        return truncated(digest);
     }
 
-    public static Bytes shortened(MessageDigest digest) {
+    public static Bytes truncated(MessageDigest digest) {
         return Bytes.of(Arrays.copyOf(digest.digest(), GossipMessage.HASH_SIZE));
     }
 

@@ -13,7 +13,8 @@ import io.selvedge.wire.RecordCodec;
 import java.util.Optional;
 
 /**
- * An immutable record with its writer's signature, which is not necessarily verified. Two records are equal if their bodies are equal, regardless of their signatures.
+ * An immutable record with its writer's signature, which is not necessarily verified. Two records
+ * are equal if their bodies are equal, regardless of their signatures.
  */
 public final class SignedRecord {
     private final Header header;
@@ -30,9 +31,7 @@ public final class SignedRecord {
         this.slotHash = Sha256.of(header.slot());
     }
 
-    /**
-     * Parses the encoding produced by {@link #bytes}. Does not verify the signature.
-     */
+    /** Parses the encoding produced by {@link #bytes}. Does not verify the signature. */
     public static SignedRecord parse(Bytes bytes) throws MalformedRecord {
         var parts = RecordCodec.parse(bytes);
         return new SignedRecord(parts.header(), parts.body(), parts.signature());
@@ -54,9 +53,7 @@ public final class SignedRecord {
         return header.version();
     }
 
-    /**
-     * Returns the signed bytes exactly as they were received.
-     */
+    /** Returns the signed bytes exactly as they were received. */
     public Bytes body() {
         return body;
     }
@@ -66,41 +63,40 @@ public final class SignedRecord {
     }
 
     /**
-     * Returns the SHA-256 hash of the body, which distinguishes and orders records with the same slot and version.
+     * Returns the SHA-256 hash of the body, which distinguishes and orders records with the same
+     * slot and version.
      */
     public Bytes hash() {
         return hash;
     }
 
     /**
-     * Returns the identifier of the slot in gossip listings: the first {@value GossipMessage#HASH_SIZE} bytes of its SHA-256 hash.
+     * Returns the identifier of the slot in gossip listings: the first {@value
+     * GossipMessage#HASH_SIZE} bytes of its SHA-256 hash.
      */
     public Bytes slotHash() {
         return slotHash;
     }
 
-    /**
-     * Returns the encoded record, as it is sent on the wire and stored on disk.
-     */
+    /** Returns the encoded record, as it is sent on the wire and stored on disk. */
     public Bytes bytes() {
         return RecordCodec.record(body, signature);
     }
 
-    /**
-     * Returns the length of {@link #bytes}, possibly overestimated by a few bytes.
-     */
+    /** Returns the length of {@link #bytes}, possibly overestimated by a few bytes. */
     public int size() {
         return body.size() + signature.size() + 6;
     }
 
     /**
-     * Decodes the payload. Returns empty if the type is unknown or the payload is malformed. Such a record is still stored and forwarded, but this node does not use it.
+     * Decodes the payload. Returns empty if the type is unknown or the payload is malformed. Such a
+     * record is still stored and forwarded, but this node does not use it.
      */
-    public Optional<DecodedRecord> statement() {
+    public Optional<DecodedRecord> decode() {
         try {
             var payload = RecordCodec.payloadOf(header.type(), body);
-            return Optional.ofNullable(payload).map(said -> new DecodedRecord(header, said));
-        } catch (MalformedRecord notBelieved) {
+            return Optional.ofNullable(payload).map(decoded -> new DecodedRecord(header, decoded));
+        } catch (MalformedRecord malformed) {
             return Optional.empty();
         }
     }

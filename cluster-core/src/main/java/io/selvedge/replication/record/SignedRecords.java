@@ -24,7 +24,7 @@ public final class SignedRecords {
 
     /** Decodes the records in order, skipping those that cannot be decoded. */
     public static List<DecodedRecord> decoded(Collection<SignedRecord> records) {
-        return records.stream().flatMap(record -> record.statement().stream()).toList();
+        return records.stream().flatMap(record -> record.decode().stream()).toList();
     }
 
     /** Returns the payloads of the given type, in order. */

@@ -14,34 +14,37 @@ import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 
 /**
- * Signs records with a writer's key. Callers must never sign two different payloads with the same version, even after a crash. Every node would detect this as equivocation.
+ * Signs records with a writer's key. Callers must never sign two different payloads with the same
+ * version, even after a crash. Every node would detect this as equivocation.
  */
 public interface Signer {
     RecordKey key();
 
-    /**
-     * Returns the deterministic 64-byte signature of the given bytes.
-     */
+    /** Returns the deterministic 64-byte signature of the given bytes. */
     Bytes sign(Bytes bytes);
 
     /**
      * Signs a payload and checks that the resulting record can be decoded.
-     * @throws IllegalArgumentException if the record is too large or a value is outside the range that the wire format supports
+     *
+     * @throws IllegalArgumentException if the record is too large or a value is outside the range
+     *     that the wire format supports
      */
     default SignedRecord sign(Subject subject, Scope scope, Version version, Payload payload) {
         return sign(new Header(payload.type(), subject, key(), scope, version), payload);
     }
 
     /**
-     * Signs a payload with the given header, which must specify this signer's key and the payload's type.
+     * Signs a payload with the given header, which must specify this signer's key and the payload's
+     * type.
      */
     default SignedRecord sign(Header header, Payload payload) {
         if (!header.writer().equals(key()) || !header.type().equals(payload.type())) {
-            throw new IllegalArgumentException("the header does not match the signer's key or the payload type");
+            throw new IllegalArgumentException(
+                    "the header does not match the signer's key or the payload type");
         }
         var record = sign(header, RecordCodec.payload(payload));
         boolean readable =
-                record.statement().filter(said -> said.payload().equals(payload)).isPresent();
+                record.decode().filter(decoded -> decoded.payload().equals(payload)).isPresent();
         if (!readable) {
             throw new IllegalArgumentException(
                     "the payload has a value that the wire format does not support: " + payload);
@@ -49,24 +52,20 @@ public interface Signer {
         return record;
     }
 
-    /**
-     * Signs an already encoded payload of any type.
-     */
+    /** Signs an already encoded payload of any type. */
     default SignedRecord sign(
             RecordType type, Subject subject, Scope scope, Version version, Bytes payload) {
         return sign(new Header(type, subject, key(), scope, version), payload);
     }
 
-    /**
-     * Signs an already encoded payload with the given header.
-     */
+    /** Signs an already encoded payload with the given header. */
     default SignedRecord sign(Header header, Bytes payload) {
         var body = RecordCodec.body(header, payload);
         try {
             return SignedRecord.parse(RecordCodec.record(body, sign(body)));
-        } catch (MalformedRecord refused) {
+        } catch (MalformedRecord malformed) {
             throw new IllegalArgumentException(
-                    "other nodes would reject this record: " + refused.getMessage(), refused);
+                    "other nodes would reject this record: " + malformed.getMessage(), malformed);
         }
     }
 }

@@ -6,17 +6,19 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 
 /**
- * Verifies signatures made with a record key. The simulator uses a cheaper implementation than production.
+ * Verifies signatures made with a record key. The simulator uses a cheaper implementation than
+ * production.
  */
 @FunctionalInterface
 public interface Verifier {
     boolean verify(RecordKey key, Bytes bytes, Bytes signature);
 
     /**
-     * Returns whether the record's signature and any proof of possession in it are valid. Does not check whether the writer is authorized.
+     * Returns whether the record's signature and any proof of possession in it are valid. Does not
+     * check whether the writer is authorized.
      */
     default boolean verify(SignedRecord record) {
         return verify(record.header().writer(), record.body(), record.signature())
-                && ProofOfPossession.isHonest(record, this);
+                && ProofOfPossession.isValidOrAbsent(record, this);
     }
 }

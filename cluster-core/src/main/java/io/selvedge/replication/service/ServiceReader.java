@@ -22,7 +22,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the trusted services from the stored records. For each service part it uses the record of the highest-priority unconstrained authority. It reads only changed records, unless the set of authorities changes. Not thread-safe.
+ * Derives the trusted services from the stored records. For each service part it uses the record of
+ * the highest-priority unconstrained authority. It reads only changed records, unless the set of
+ * authorities changes. Not thread-safe.
  */
 public final class ServiceReader {
     private static final Version NONE = new Version(0, 0);
@@ -31,60 +33,61 @@ public final class ServiceReader {
     private Services services = Services.NONE;
     private @Nullable List<RecordKey> writers;
 
-    /**
-     * Marks a service record as changed after it was stored or removed.
-     */
-    public void note(SignedRecord record) {
+    /** Marks a service record as changed after it was stored or removed. */
+    public void markChanged(SignedRecord record) {
         if (writers != null) {
             changed.add(record.header().subject());
         }
     }
 
-    /**
-     * Returns the current trusted services, or null if nothing has changed since the last call.
-     */
-    public @Nullable Services read(RecordSet held, Trust trust) {
-        var heeded = trust.unlimited();
-        boolean anew = !heeded.equals(writers);
-        if (!anew && changed.isEmpty()) {
+    /** Returns the current trusted services, or null if nothing has changed since the last call. */
+    public @Nullable Services read(RecordSet stored, Trust trust) {
+        var authorities = trust.unconstrained();
+        boolean rebuild = !authorities.equals(writers);
+        if (!rebuild && changed.isEmpty()) {
             return null;
         }
-        var change = (anew ? Services.NONE : services).change();
-        if (anew) {
-            Scope.OfService.SHELVES.forEach(shelf -> take(held.records(shelf), heeded, change));
+        var change = (rebuild ? Services.NONE : services).toBuilder();
+        if (rebuild) {
+            Scope.OfService.SHARDS.forEach(
+                    shard -> apply(stored.records(shard), authorities, change));
         } else {
-            changed.forEach(subject -> take(subject, held, heeded, change));
+            changed.forEach(subject -> apply(subject, stored, authorities, change));
         }
         changed.clear();
-        writers = heeded;
-        services = change.done();
+        writers = authorities;
+        services = change.build();
         return services;
     }
 
-    private static void take(
-            Subject subject, RecordSet held, List<RecordKey> heeded, Services.Change change) {
+    private static void apply(
+            Subject subject,
+            RecordSet stored,
+            List<RecordKey> authorities,
+            Services.Builder change) {
         var part = ServiceParts.of(subject);
         if (part != null) {
-            var rivals = new ArrayList<SignedRecord>();
-            for (var writer : heeded) {
-                rivals.addAll(
-                        held.records(
+            var candidates = new ArrayList<SignedRecord>();
+            for (var writer : authorities) {
+                candidates.addAll(
+                        stored.records(
                                 new Slot(
                                         Scope.OfService.of(part),
                                         RecordType.SERVICE_SPEC,
                                         subject,
                                         writer)));
             }
-            take(rivals, heeded, change.put(part, null, NONE));
+            apply(candidates, authorities, change.put(part, null, NONE));
         }
     }
 
     /**
-     * Applies records so that the highest-priority authority wins. Slots with two conflicting records are ignored.
+     * Applies records so that the highest-priority authority wins. Slots with two conflicting
+     * records are ignored.
      */
-    private static void take(
-            List<SignedRecord> records, List<RecordKey> heeded, Services.Change change) {
-        for (var writer : heeded.reversed()) {
+    private static void apply(
+            List<SignedRecord> records, List<RecordKey> authorities, Services.Builder change) {
+        for (var writer : authorities.reversed()) {
             var bySlot =
                     records.stream()
                             .filter(record -> record.header().writer().equals(writer))
@@ -95,7 +98,7 @@ public final class ServiceReader {
                 if (slot.size() == 1
                         && part != null
                         && record.scope().equals(Scope.OfService.of(part))
-                        && record.statement().map(DecodedRecord::payload).orElse(null)
+                        && record.decode().map(DecodedRecord::payload).orElse(null)
                                 instanceof ServiceSpec spec
                         && spec.id().equals(ServiceParts.serviceOf(part))) {
                     change.put(part, spec, record.version());

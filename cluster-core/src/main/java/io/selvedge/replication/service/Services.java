@@ -29,36 +29,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of all services that a node trusts. To save memory, each service is stored encoded and is decoded on access. An update copies only the affected shards, and comparing two snapshots examines only the shards that differ.
+ * An immutable snapshot of all services that a node trusts. To save memory, each service is stored
+ * encoded and is decoded on access. An update copies only the affected shards, and comparing two
+ * snapshots examines only the shards that differ.
  */
 public final class Services {
     public static final Services NONE =
-            new Services(Collections.nCopies(Scope.OfService.SHELVES.size(), List.of()));
+            new Services(Collections.nCopies(Scope.OfService.SHARDS.size(), List.of()));
 
-    private static final long ANY = -1;
-
-    /**
-     * The maximum number of nodes to search for in an encoded record. Searching for more would cost as much as planning the service.
-     */
-    private static final int SOUGHT_MAX = 16;
+    private static final long ANY_NODE = -1;
 
     /**
-     * The service shards. Each is sorted by name, so that the parts of a service are adjacent.
+     * The maximum number of nodes to search for in an encoded record. Searching for more would cost
+     * as much as planning the service.
      */
-    private final List<List<Part>> shelves;
+    private static final int MAX_SEARCHED_NODES = 16;
 
-    private Services(List<List<Part>> shelves) {
-        this.shelves = shelves;
+    /** The service shards. Each is sorted by name, so that the parts of a service are adjacent. */
+    private final List<List<Part>> shards;
+
+    private Services(List<List<Part>> shards) {
+        this.shards = shards;
     }
 
     /**
      * A trusted service with the pods from all its parts.
+     *
      * @param version increases whenever the version of any part increases
      */
-    public record Believed(ServiceSpec spec, Version version) {}
+    public record TrustedService(ServiceSpec spec, Version version) {}
 
     /**
      * One encoded part of a service, with bit masks for fast searches.
+     *
      * @param nodes one hashed bit for each node that runs one of its pods; many nodes share a bit
      * @param addresses a Bloom filter of the addresses that its DNS names resolve to
      */
@@ -69,26 +72,29 @@ public final class Services {
                 return (ServiceSpec)
                         Objects.requireNonNull(
                                 RecordCodec.payload(RecordType.SERVICE_SPEC, payload));
-            } catch (MalformedRecord never) {
-                throw new IllegalStateException("failed to decode a locally encoded service", never);
+            } catch (MalformedRecord impossible) {
+                throw new IllegalStateException(
+                        "failed to decode a locally encoded service", impossible);
             }
         }
 
         /**
-         * Searches the encoded payload for an address without decoding it. This is needed because a Bloom filter of many addresses matches almost any address.
+         * Searches the encoded payload for an address without decoding it. This is needed because a
+         * Bloom filter of many addresses matches almost any address.
          */
         boolean mentions(IpAddress address) {
-            return holds(address.bytes().toArray());
+            return containsBytes(address.bytes().toArray());
         }
 
-        boolean mayName(Collection<Subject> some) {
-            return nodes == ANY
-                    || some.stream()
+        boolean mayMention(Collection<Subject> candidates) {
+            return nodes == ANY_NODE
+                    || candidates.stream()
                             .anyMatch(node ->
-                                    holds(node.toString().getBytes(StandardCharsets.UTF_8)));
+                                    containsBytes(
+                                            node.toString().getBytes(StandardCharsets.UTF_8)));
         }
 
-        private boolean holds(byte[] bytes) {
+        private boolean containsBytes(byte[] bytes) {
             return new String(payload.toArray(), StandardCharsets.ISO_8859_1)
                     .contains(new String(bytes, StandardCharsets.ISO_8859_1));
         }
@@ -98,37 +104,34 @@ public final class Services {
         }
     }
 
-    /**
-     * Builds an updated snapshot from changes to service parts. Not thread-safe.
-     */
-    public final class Change {
+    /** Builds an updated snapshot from changes to service parts. Not thread-safe. */
+    public final class Builder {
         private final Map<Integer, List<Part>> changed = new HashMap<>();
 
-        private Change() {}
+        private Builder() {}
 
-        /**
-         * Adds or replaces a service part. A null spec or a tombstone removes the part.
-         */
-        public Change put(String part, @Nullable ServiceSpec spec, Version version) {
-            var shelf =
+        /** Adds or replaces a service part. A null spec or a tombstone removes the part. */
+        public Builder put(String part, @Nullable ServiceSpec spec, Version version) {
+            var shard =
                     changed.computeIfAbsent(
-                            Scope.OfService.shelf(part),
-                            number -> new ArrayList<>(shelves.get(number)));
-            int at = from(shelf, part);
-            if (at < shelf.size() && shelf.get(at).name().equals(part)) {
-                shelf.remove(at);
+                            Scope.OfService.shard(part),
+                            number -> new ArrayList<>(shards.get(number)));
+            int at = lowerBound(shard, part);
+            if (at < shard.size() && shard.get(at).name().equals(part)) {
+                shard.remove(at);
             }
-            if (spec != null && !spec.equals(ServiceSpec.gone(spec.namespace(), spec.name()))) {
+            if (spec != null
+                    && !spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()))) {
                 // A pod without a node may be on any node.
                 long nodes =
                         spec.pods().stream().anyMatch(pod -> pod.node() == null)
-                                ? ANY
+                                ? ANY_NODE
                                 : bits(
                                         spec.pods().stream()
                                                 .map(ServiceSpec.Pod::node)
                                                 .filter(Objects::nonNull)
                                                 .toList());
-                shelf.add(
+                shard.add(
                         at,
                         new Part(
                                 part,
@@ -141,37 +144,38 @@ public final class Services {
             return this;
         }
 
-        public Services done() {
-            var next = new ArrayList<>(shelves);
-            changed.forEach((number, shelf) -> next.set(number, List.copyOf(shelf)));
+        public Services build() {
+            var next = new ArrayList<>(shards);
+            changed.forEach((number, shard) -> next.set(number, List.copyOf(shard)));
             return new Services(List.copyOf(next));
         }
     }
 
-    public Change change() {
-        return new Change();
+    public Builder toBuilder() {
+        return new Builder();
     }
 
     /**
-     * Returns the service with the given {@code namespace/name}, or null if it does not exist or its first part has not arrived yet.
+     * Returns the service with the given {@code namespace/name}, or null if it does not exist or
+     * its first part has not arrived yet.
      */
-    public @Nullable Believed get(String service) {
-        var shelf = shelves.get(Scope.OfService.shelf(service));
-        int at = from(shelf, service);
-        if (at == shelf.size()
-                || !shelf.get(at).name().equals(service)
-                || !shelf.get(at).isFirst()) {
+    public @Nullable TrustedService get(String service) {
+        var shard = shards.get(Scope.OfService.shard(service));
+        int at = lowerBound(shard, service);
+        if (at == shard.size()
+                || !shard.get(at).name().equals(service)
+                || !shard.get(at).isFirst()) {
             return null;
         }
-        var first = shelf.get(at);
+        var first = shard.get(at);
         var spec = first.spec();
         long sequence = first.sequence();
         var others = new TreeSet<ServiceSpec.Pod>();
-        for (at++; at < shelf.size() && shelf.get(at).name().startsWith(service + "#"); at++) {
-            others.addAll(shelf.get(at).spec().pods());
-            sequence += shelf.get(at).sequence();
+        for (at++; at < shard.size() && shard.get(at).name().startsWith(service + "#"); at++) {
+            others.addAll(shard.get(at).spec().pods());
+            sequence += shard.get(at).sequence();
         }
-        return new Believed(
+        return new TrustedService(
                 others.isEmpty()
                         ? spec
                         : spec.withPods(
@@ -179,27 +183,25 @@ public final class Services {
                 new Version(first.epoch(), sequence & Long.MAX_VALUE));
     }
 
-    /**
-     * Returns the {@code namespace/name} of every service, in a deterministic order.
-     */
+    /** Returns the {@code namespace/name} of every service, in a deterministic order. */
     public Stream<String> names() {
-        return shelves.stream().flatMap(List::stream).filter(Part::isFirst).map(Part::name);
+        return shards.stream().flatMap(List::stream).filter(Part::isFirst).map(Part::name);
     }
 
     public boolean isEmpty() {
-        return shelves.stream().allMatch(List::isEmpty);
+        return shards.stream().allMatch(List::isEmpty);
     }
 
     /**
      * Returns the services that have a pod on one of the given nodes. May include false positives.
      */
-    public Set<String> perhapsOn(Collection<Subject> nodes) {
+    public Set<String> candidatesOn(Collection<Subject> nodes) {
         long bits = bits(nodes);
         var names = new HashSet<String>();
-        for (var shelf : bits == 0 ? List.<List<Part>>of() : shelves) {
-            for (var part : shelf) {
+        for (var shard : bits == 0 ? List.<List<Part>>of() : shards) {
+            for (var part : shard) {
                 if ((part.nodes() & bits) != 0
-                        && (nodes.size() > SOUGHT_MAX || part.mayName(nodes))) {
+                        && (nodes.size() > MAX_SEARCHED_NODES || part.mayMention(nodes))) {
                     names.add(ServiceParts.serviceOf(part.name()));
                 }
             }
@@ -208,13 +210,14 @@ public final class Services {
     }
 
     /**
-     * Returns the services that have this ClusterIP, or are headless and have a pod with this address. May include false positives.
+     * Returns the services that have this ClusterIP, or are headless and have a pod with this
+     * address. May include false positives.
      */
-    public SortedSet<String> perhapsAt(IpAddress address) {
+    public SortedSet<String> candidatesAt(IpAddress address) {
         long bits = addressBits(address);
         var names = new TreeSet<String>();
-        for (var shelf : shelves) {
-            for (var part : shelf) {
+        for (var shard : shards) {
+            for (var part : shard) {
                 if ((part.addresses() & bits) == bits && part.mentions(address)) {
                     names.add(ServiceParts.serviceOf(part.name()));
                 }
@@ -223,29 +226,25 @@ public final class Services {
         return names;
     }
 
-    /**
-     * Returns whether the namespace contains at least one service.
-     */
+    /** Returns whether the namespace contains at least one service. */
     public boolean hasNamespace(String namespace) {
         var prefix = namespace + "/";
-        for (var shelf : shelves) {
-            int at = from(shelf, prefix);
-            if (at < shelf.size() && shelf.get(at).name().startsWith(prefix)) {
+        for (var shard : shards) {
+            int at = lowerBound(shard, prefix);
+            if (at < shard.size() && shard.get(at).name().startsWith(prefix)) {
                 return true;
             }
         }
         return false;
     }
 
-    /**
-     * Returns the services that were added, removed or modified since an earlier snapshot.
-     */
+    /** Returns the services that were added, removed or modified since an earlier snapshot. */
     @SuppressWarnings("ReferenceEquality") // identical objects need no comparison
     public Set<String> changedSince(Services before) {
         var names = new HashSet<String>();
-        for (int number = 0; number < shelves.size(); number++) {
-            var now = shelves.get(number);
-            var then = before.shelves.get(number);
+        for (int number = 0; number < shards.size(); number++) {
+            var now = shards.get(number);
+            var then = before.shards.get(number);
             for (int i = 0, j = 0; now != then && (i < now.size() || j < then.size()); ) {
                 int order =
                         i == now.size()
@@ -266,13 +265,11 @@ public final class Services {
         return names;
     }
 
-    /**
-     * Returns the index of the first part whose name is not less than the given name.
-     */
-    private static int from(List<Part> shelf, String name) {
+    /** Returns the index of the first part whose name is not less than the given name. */
+    private static int lowerBound(List<Part> shard, String name) {
         int at =
                 Collections.binarySearch(
-                        shelf,
+                        shard,
                         new Part(name, Bytes.EMPTY, 0, 0, 0, 0),
                         Comparator.comparing(Part::name));
         return at < 0 ? -at - 1 : at;
@@ -299,9 +296,7 @@ public final class Services {
                 .reduce(0, (some, more) -> some | more);
     }
 
-    /**
-     * Returns the Bloom filter mask of an address, with up to four of 64 bits set.
-     */
+    /** Returns the Bloom filter mask of an address, with up to four of 64 bits set. */
     private static long addressBits(IpAddress address) {
         long hash = 0;
         for (byte each : address.bytes().toArray()) {

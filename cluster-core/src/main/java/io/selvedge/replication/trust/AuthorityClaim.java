@@ -6,43 +6,48 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A payload that an authority published within its constraints. If claims conflict, the first in the natural order wins.
+ * A payload that an authority published within its constraints. If claims conflict, the first in
+ * the natural order wins.
  */
 record AuthorityClaim<P extends Payload>(
-        AuthorityPriority rank, Subject subject, Version version, P payload)
+        AuthorityPriority priority, Subject subject, Version version, P payload)
         implements Comparable<AuthorityClaim<?>> {
     private static final Comparator<AuthorityClaim<?>> ORDER =
-            Comparator.<AuthorityClaim<?>, AuthorityPriority>comparing(AuthorityClaim::rank)
+            Comparator.<AuthorityClaim<?>, AuthorityPriority>comparing(AuthorityClaim::priority)
                     .thenComparing(AuthorityClaim::subject)
                     .thenComparing(AuthorityClaim::version, Comparator.reverseOrder());
 
     /**
-     * Returns the highest-priority valid claim of the given type among the records of one scope, or null if there is none.
+     * Returns the highest-priority valid claim of the given type among the records of one scope, or
+     * null if there is none.
      */
     static <P extends Payload> @Nullable AuthorityClaim<P> first(
             Class<P> kind, Collection<DecodedRecord> scope, Trust trust) {
         var rosters = Rosters.of(scope);
         AuthorityClaim<P> first = null;
-        for (var statement : scope) {
-            var rank = kind.isInstance(statement.payload()) ? trust.rank(statement) : null;
-            if (rank != null && trust.fits(statement) && !rosters.isDead(statement.header())) {
-                var header = statement.header();
-                var says = kind.cast(statement.payload());
-                var claim = new AuthorityClaim<>(rank, header.subject(), header.version(), says);
+        for (var record : scope) {
+            var priority = kind.isInstance(record.payload()) ? trust.priority(record) : null;
+            if (priority != null
+                    && trust.isValidClaim(record)
+                    && !rosters.isDeleted(record.header())) {
+                var header = record.header();
+                var payload = kind.cast(record.payload());
+                var claim =
+                        new AuthorityClaim<>(priority, header.subject(), header.version(), payload);
                 first = first == null || claim.compareTo(first) < 0 ? claim : first;
             }
         }
         return first;
     }
 
-    Believed<P> believed() {
-        return Believed.of(payload, subject, version);
+    Trusted<P> toTrusted() {
+        return Trusted.of(payload, subject, version);
     }
 
     @Override

@@ -6,23 +6,24 @@ import io.selvedge.model.RecordKey;
 import java.util.Comparator;
 
 /**
- * Ranks conflicting records from different authorities. The higher authority level wins, then a grant with a proof of possession, and then the lower writer key.
- * @param hasProof whether the record is a grant with a {@link io.selvedge.replication.record.ProofOfPossession}
+ * Ranks conflicting records from different authorities. The higher authority level wins, then a
+ * grant with a proof of possession, and then the lower writer key.
+ *
+ * @param hasProof whether the record is a grant with a {@link
+ *     io.selvedge.replication.record.ProofOfPossession}
  */
-record AuthorityPriority(Level level, boolean proven, RecordKey writer)
+record AuthorityPriority(Level level, boolean hasProof, RecordKey writer)
         implements Comparable<AuthorityPriority> {
     private static final Comparator<AuthorityPriority> ORDER =
             Comparator.comparing(AuthorityPriority::level)
-                    .thenComparing(AuthorityPriority::proven, Comparator.reverseOrder())
+                    .thenComparing(AuthorityPriority::hasProof, Comparator.reverseOrder())
                     .thenComparing(AuthorityPriority::writer);
 
     AuthorityPriority(Level level, RecordKey writer) {
         this(level, false, writer);
     }
 
-    /**
-     * The authority levels, from highest to lowest precedence.
-     */
+    /** The authority levels, from highest to lowest precedence. */
     enum Level {
         ROOT,
         AUTHORITY,

@@ -10,18 +10,19 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches the addresses that cannot be a node's underlay address: fabric, pod and service addresses, and non-routable addresses.
+ * Matches the addresses that cannot be a node's underlay address: fabric, pod and service
+ * addresses, and non-routable addresses.
  */
 record NonUnderlayCidrs(@Nullable FabricSettings settings) {
     boolean covers(IpAddress address) {
-        return !address.isOfUseToOthers()
+        return !address.isRoutable()
                 || (settings != null
                         && (settings.fabricCidr().contains(address)
                                 || anyContains(settings.clusterCidrs(), address)
                                 || anyContains(settings.serviceCidrs(), address)));
     }
 
-    Endpoint takenOutOf(Endpoint endpoint) {
+    Endpoint removeFrom(Endpoint endpoint) {
         var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
         return new Endpoint(underlay, endpoint.port(), endpoint.backend(), endpoint.incarnation());
     }

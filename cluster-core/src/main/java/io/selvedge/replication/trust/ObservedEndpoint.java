@@ -4,7 +4,5 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.IpAddress;
 
-/**
- * The underlay source address and port of a peer's IKE SA, as observed by a connector.
- */
+/** The underlay source address and port of a peer's IKE SA, as observed by a connector. */
 public record ObservedEndpoint(IpAddress address, int port) {}

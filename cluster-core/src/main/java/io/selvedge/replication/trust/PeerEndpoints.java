@@ -10,7 +10,7 @@ import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -20,13 +20,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted network locations of nodes: their endpoints, NAT mappings, active connectors and observed addresses. If several connectors observe a node, one of its active connectors is preferred. Not modified after it is shared.
+ * The trusted network locations of nodes: their endpoints, NAT mappings, active connectors and
+ * observed addresses. If several connectors observe a node, one of its active connectors is
+ * preferred. Not modified after it is shared.
  */
 final class PeerEndpoints {
-    private final TreeMap<Subject, Believed<Endpoint>> endpoints;
-    private final TreeMap<Subject, Believed<Observation>> observations;
-    private final TreeMap<Subject, Believed<NatMapping>> mappings;
-    private final TreeMap<Subject, Believed<ActiveConnectors>> connectors;
+    private final TreeMap<Subject, Trusted<Endpoint>> endpoints;
+    private final TreeMap<Subject, Trusted<Observation>> observations;
+    private final TreeMap<Subject, Trusted<NatMapping>> mappings;
+    private final TreeMap<Subject, Trusted<ActiveConnectors>> connectors;
 
     PeerEndpoints() {
         endpoints = new TreeMap<>();
@@ -43,20 +45,21 @@ final class PeerEndpoints {
     }
 
     /**
-     * Returns a copy in which the entries for the given nodes are recomputed from the stored records.
+     * Returns a copy in which the entries for the given nodes are recomputed from the stored
+     * records.
      */
     PeerEndpoints with(
             Collection<Subject> nodes,
-            Map<Scope, List<DecodedRecord>> held,
-            Grants grants,
+            Map<Scope, List<DecodedRecord>> stored,
+            GrantIndex grants,
             NonUnderlayCidrs overlay) {
         var next = new PeerEndpoints(this);
         for (var node : nodes) {
-            var said = held.getOrDefault(new Scope.OfNode(node), List.of());
-            put(next.endpoints, node, endpointOf(node, said, grants, overlay));
-            put(next.observations, node, observationOf(node, said, grants, overlay));
-            put(next.mappings, node, mappingOf(node, said, grants, overlay));
-            put(next.connectors, node, ownWord(ActiveConnectors.class, node, said, grants));
+            var records = stored.getOrDefault(new Scope.OfNode(node), List.of());
+            put(next.endpoints, node, endpointOf(node, records, grants, overlay));
+            put(next.observations, node, observationOf(node, records, grants, overlay));
+            put(next.mappings, node, mappingOf(node, records, grants, overlay));
+            put(next.connectors, node, selfReported(ActiveConnectors.class, node, records, grants));
         }
         return next;
     }
@@ -72,19 +75,19 @@ final class PeerEndpoints {
         return changed;
     }
 
-    @Nullable Believed<Endpoint> endpoint(Subject node) {
+    @Nullable Trusted<Endpoint> endpoint(Subject node) {
         return endpoints.get(node);
     }
 
-    @Nullable Believed<Observation> observation(Subject node) {
+    @Nullable Trusted<Observation> observation(Subject node) {
         return observations.get(node);
     }
 
-    @Nullable Believed<NatMapping> mapping(Subject node) {
+    @Nullable Trusted<NatMapping> mapping(Subject node) {
         return mappings.get(node);
     }
 
-    @Nullable Believed<ActiveConnectors> connectors(Subject node) {
+    @Nullable Trusted<ActiveConnectors> connectors(Subject node) {
         return connectors.get(node);
     }
 
@@ -96,69 +99,78 @@ final class PeerEndpoints {
         }
     }
 
-    private static @Nullable Believed<Endpoint> endpointOf(
-            Subject node, List<DecodedRecord> said, Grants grants, NonUnderlayCidrs overlay) {
-        var word = ownWord(Endpoint.class, node, said, grants);
-        return word == null
+    private static @Nullable Trusted<Endpoint> endpointOf(
+            Subject node,
+            List<DecodedRecord> records,
+            GrantIndex grants,
+            NonUnderlayCidrs overlay) {
+        var reported = selfReported(Endpoint.class, node, records, grants);
+        return reported == null
                 ? null
-                : new Believed<>(overlay.takenOutOf(word.payload()), word.record());
+                : new Trusted<>(overlay.removeFrom(reported.payload()), reported.record());
     }
 
-    private static @Nullable Believed<NatMapping> mappingOf(
-            Subject node, List<DecodedRecord> said, Grants grants, NonUnderlayCidrs overlay) {
-        var word = ownWord(NatMapping.class, node, said, grants);
-        return word != null
-                        && !word.payload().address().isV6()
-                        && word.payload().address().isOfUseToOthers()
-                        && !overlay.covers(word.payload().address())
-                ? word
+    private static @Nullable Trusted<NatMapping> mappingOf(
+            Subject node,
+            List<DecodedRecord> records,
+            GrantIndex grants,
+            NonUnderlayCidrs overlay) {
+        var reported = selfReported(NatMapping.class, node, records, grants);
+        return reported != null
+                        && !reported.payload().address().isV6()
+                        && reported.payload().address().isRoutable()
+                        && !overlay.covers(reported.payload().address())
+                ? reported
                 : null;
     }
 
-    private static <P extends Payload> @Nullable Believed<P> ownWord(
-            Class<P> kind, Subject node, List<DecodedRecord> said, Grants grants) {
-        return said.stream()
-                .filter(statement -> kind.isInstance(statement.payload()))
-                .filter(statement -> node.equals(author(statement, node, grants)))
-                .max(Comparator.comparing(statement -> statement.header().version()))
-                .map(statement ->
-                        Believed.of(
-                                kind.cast(statement.payload()), node, statement.header().version()))
+    private static <P extends Payload> @Nullable Trusted<P> selfReported(
+            Class<P> kind, Subject node, List<DecodedRecord> records, GrantIndex grants) {
+        return records.stream()
+                .filter(record -> kind.isInstance(record.payload()))
+                .filter(record -> node.equals(author(record, node, grants)))
+                .max(Comparator.comparing(record -> record.header().version()))
+                .map(record ->
+                        Trusted.of(kind.cast(record.payload()), node, record.header().version()))
                 .orElse(null);
     }
 
-    private static @Nullable Believed<Observation> observationOf(
-            Subject node, List<DecodedRecord> said, Grants grants, NonUnderlayCidrs overlay) {
-        var held = ownWord(ActiveConnectors.class, node, said, grants);
+    private static @Nullable Trusted<Observation> observationOf(
+            Subject node,
+            List<DecodedRecord> records,
+            GrantIndex grants,
+            NonUnderlayCidrs overlay) {
+        var active = selfReported(ActiveConnectors.class, node, records, grants);
         var order =
-                Comparator.<Subject, Boolean>comparing(
-                                each -> held != null && !held.payload().connectors().contains(each))
+                Comparator.<Subject, Boolean>comparing(each ->
+                                active != null && !active.payload().connectors().contains(each))
                         .thenComparing(Comparator.naturalOrder());
         Subject first = null;
-        Believed<Observation> believed = null;
-        for (var statement : said) {
-            if (statement.payload() instanceof Observation says
-                    && !overlay.covers(says.address())) {
-                var author = author(statement, node, grants);
-                var grant = author == null ? null : grants.believed(author);
+        Trusted<Observation> trusted = null;
+        for (var record : records) {
+            if (record.payload() instanceof Observation observation
+                    && !overlay.covers(observation.address())) {
+                var author = author(record, node, grants);
+                var grant = author == null ? null : grants.trusted(author);
                 if (author != null
                         && grant != null
                         && grant.payload().isConnector()
                         && (first == null || order.compare(author, first) < 0)) {
                     first = author;
-                    believed = Believed.of(says, node, statement.header().version());
+                    trusted = Trusted.of(observation, node, record.header().version());
                 }
             }
         }
-        return believed;
+        return trusted;
     }
 
     /**
-     * Returns the node that wrote a record about {@code node}, or null unless both have trusted grants.
+     * Returns the node that wrote a record about {@code node}, or null unless both have trusted
+     * grants.
      */
-    private static @Nullable Subject author(DecodedRecord statement, Subject node, Grants grants) {
-        return statement.header().subject().equals(node) && grants.believed(node) != null
-                ? grants.writerOf(statement.header().writer())
+    private static @Nullable Subject author(DecodedRecord record, Subject node, GrantIndex grants) {
+        return record.header().subject().equals(node) && grants.trusted(node) != null
+                ? grants.writerOf(record.header().writer())
                 : null;
     }
 

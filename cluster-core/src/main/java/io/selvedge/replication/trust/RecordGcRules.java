@@ -10,73 +10,74 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 
 /**
- * Decides which records in a scope are garbage and must be deleted. These are the records of a writer that an authority revoked, the records that a roster no longer lists, and all records in the scope of a node whose last grant was deleted. The decision depends only on this scope and the {@code fabric} scope, so all replicas reach the same result.
- * <p>The records on which the decision depends are never garbage: trust bundles, rosters and revocations. Neither is the grant of a key that a site authority revoked, because that grant determines whether the revocation is valid. Evidence of equivocation is deleted when its writer is revoked; otherwise it would remain only on the nodes that received both records in time.
+ * Decides which records in a scope are garbage and must be deleted. These are the records of a
+ * writer that an authority revoked, the records that a roster no longer lists, and all records in
+ * the scope of a node whose last grant was deleted. The decision depends only on this scope and the
+ * {@code fabric} scope, so all replicas reach the same result.
+ *
+ * <p>The records on which the decision depends are never garbage: trust bundles, rosters and
+ * revocations. Neither is the grant of a key that a site authority revoked, because that grant
+ * determines whether the revocation is valid. Evidence of equivocation is deleted when its writer
+ * is revoked; otherwise it would remain only on the nodes that received both records in time.
  */
 public final class RecordGcRules {
     private final Trust trust;
     private final Rosters rosters;
-    private final boolean gone;
+    private final boolean nodeRemoved;
 
-    private RecordGcRules(Trust trust, Rosters rosters, boolean gone) {
+    private RecordGcRules(Trust trust, Rosters rosters, boolean nodeRemoved) {
         this.trust = trust;
         this.rosters = rosters;
-        this.gone = gone;
+        this.nodeRemoved = nodeRemoved;
     }
 
-    static RecordGcRules in(Scope scope, Collection<DecodedRecord> said, Trust trust) {
-        var rosters = Rosters.of(said);
-        boolean gone =
+    static RecordGcRules forScope(Scope scope, Collection<DecodedRecord> records, Trust trust) {
+        var rosters = Rosters.of(records);
+        boolean nodeRemoved =
                 scope instanceof Scope.OfNode(var node)
-                        && rosters.list(RecordType.NODE_GRANT, node, trust::isHeeded)
+                        && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
                                 == Rosters.Listed.NO
-                        && said.stream().noneMatch(each -> grants(each, rosters, trust));
-        return new RecordGcRules(trust, rosters, gone);
+                        && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
+        return new RecordGcRules(trust, rosters, nodeRemoved);
     }
 
-    private static boolean grants(DecodedRecord statement, Rosters rosters, Trust trust) {
-        return statement.payload() instanceof NodeGrant
-                && statement.header().scope().equals(new Scope.OfNode(statement.header().subject()))
-                && trust.isHeeded(statement.header().writer())
-                && trust.rank(statement) != null
-                && !rosters.isDead(statement.header());
+    private static boolean isLiveGrant(DecodedRecord record, Rosters rosters, Trust trust) {
+        return record.payload() instanceof NodeGrant
+                && record.header().scope().equals(new Scope.OfNode(record.header().subject()))
+                && trust.isActiveAuthority(record.header().writer())
+                && trust.priority(record) != null
+                && !rosters.isDeleted(record.header());
     }
 
-    /**
-     * Returns whether records of this type are never garbage-collected.
-     */
-    public static boolean areImmortal(RecordType type) {
+    /** Returns whether records of this type are never garbage-collected. */
+    public static boolean isPermanent(RecordType type) {
         return type.equals(RecordType.REVOCATION)
                 || type.equals(RecordType.ROSTER)
                 || type.equals(RecordType.TRUST_BUNDLE);
     }
 
-    /**
-     * Returns whether the scope belongs to a node that has been removed from the fabric.
-     */
-    public boolean gone() {
-        return gone;
+    /** Returns whether the scope belongs to a node that has been removed from the fabric. */
+    public boolean nodeRemoved() {
+        return nodeRemoved;
     }
 
-/**
-     * Returns whether a record in this scope is garbage.
-     */
-    public boolean include(SignedRecord record) {
+    /** Returns whether a record in this scope is garbage. */
+    public boolean isGarbage(SignedRecord record) {
         var header = record.header();
-        if (areImmortal(header.type())) {
+        if (isPermanent(header.type())) {
             return false;
         }
-        boolean dead = trust.isRevokedByAuthority(header.writer()) || rosters.isDead(header);
+        boolean garbage = trust.isRevokedByAuthority(header.writer()) || rosters.isDeleted(header);
         return header.type().equals(RecordType.NODE_GRANT)
-                ? dead && !isNeeded(record) // a removed node may be granted again
-                : dead || gone;
+                ? garbage && !isNeeded(record) // a removed node may be granted again
+                : garbage || nodeRemoved;
     }
 
     private boolean isNeeded(SignedRecord grant) {
-        return grant.statement()
-                .filter(said ->
-                        said.payload() instanceof NodeGrant says
-                                && trust.isContested(says.recordKey()))
+        return grant.decode()
+                .filter(decoded ->
+                        decoded.payload() instanceof NodeGrant payload
+                                && trust.isContested(payload.recordKey()))
                 .isPresent();
     }
 }

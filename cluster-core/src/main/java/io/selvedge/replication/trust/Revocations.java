@@ -13,7 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Determines the keys that a revocation record revokes: the key in its subject ({@code key:HEX}) and the key in its payload. All versions of a record share the subject, so a later version cannot undo the revocation.
+ * Determines the keys that a revocation record revokes: the key in its subject ({@code key:HEX})
+ * and the key in its payload. All versions of a record share the subject, so a later version cannot
+ * undo the revocation.
  */
 public final class Revocations {
     private static final String PREFIX = "key:";
@@ -21,28 +23,27 @@ public final class Revocations {
     private Revocations() {}
 
     /**
-     * Decodes a record. A revocation with an unreadable payload is decoded as revoking the key in its subject.
+     * Decodes a record. A revocation with an unreadable payload is decoded as revoking the key in
+     * its subject.
      */
-    public static Optional<DecodedRecord> statement(SignedRecord record) {
-        var said = record.statement();
-        if (said.isPresent() || !record.header().type().equals(RecordType.REVOCATION)) {
-            return said;
+    public static Optional<DecodedRecord> decode(SignedRecord record) {
+        var decoded = record.decode();
+        if (decoded.isPresent() || !record.header().type().equals(RecordType.REVOCATION)) {
+            return decoded;
         }
-        return named(record.header().subject())
+        return keyInSubject(record.header().subject())
                 .map(key -> new DecodedRecord(record.header(), new Revocation(key, "unreadable")));
     }
 
-    /**
-     * Returns the keys that a revocation record revokes.
-     */
-    static SortedSet<RecordKey> keys(DecodedRecord statement, Revocation says) {
+    /** Returns the keys that a revocation record revokes. */
+    static SortedSet<RecordKey> keys(DecodedRecord record, Revocation revocation) {
         var keys = new TreeSet<RecordKey>();
-        keys.add(says.revoked());
-        named(statement.header().subject()).ifPresent(keys::add);
+        keys.add(revocation.revoked());
+        keyInSubject(record.header().subject()).ifPresent(keys::add);
         return keys;
     }
 
-    private static Optional<RecordKey> named(Subject subject) {
+    private static Optional<RecordKey> keyInSubject(Subject subject) {
         if (!subject.uid().startsWith(PREFIX)) {
             return Optional.empty();
         }

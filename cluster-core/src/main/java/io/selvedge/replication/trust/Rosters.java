@@ -22,20 +22,22 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The effective rosters of one scope, by writer. A roster lists the live records of its own writer only. The latest publication whose slices have all arrived is in effect, so the previous roster applies while a new one is incomplete.
+ * The effective rosters of one scope, by writer. A roster lists the live records of its own writer
+ * only. The latest publication whose slices have all arrived is in effect, so the previous roster
+ * applies while a new one is incomplete.
  */
 public final class Rosters {
-    private final Map<RecordKey, Live> complete = new HashMap<>();
+    private final Map<RecordKey, CompleteRoster> complete = new HashMap<>();
 
     private Rosters() {}
 
-    private record Live(long publication, Set<Bytes> hashes) {}
+    private record CompleteRoster(long publication, Set<Bytes> hashes) {}
 
     static Rosters of(Collection<DecodedRecord> scope) {
         var slices = new HashMap<RecordKey, List<Roster>>();
-        for (var statement : scope) {
-            if (statement.payload() instanceof Roster roster) {
-                var writer = statement.header().writer();
+        for (var record : scope) {
+            if (record.payload() instanceof Roster roster) {
+                var writer = record.header().writer();
                 slices.computeIfAbsent(writer, _ -> new ArrayList<>()).add(roster);
             }
         }
@@ -44,47 +46,39 @@ public final class Rosters {
         return rosters;
     }
 
-    /**
-     * Returns the hash that identifies a record in a roster.
-     */
+    /** Returns the hash that identifies a record in a roster. */
     public static Bytes hash(RecordType type, Subject subject) {
         return Sha256.of(type, subject);
     }
 
     /**
-     * Returns whether the writer's roster has deleted the record. Records without a publication number, and trust bundles, rosters and revocations, are never deleted by a roster.
+     * Returns whether the writer's roster has deleted the record. Records without a publication
+     * number, and trust bundles, rosters and revocations, are never deleted by a roster.
      */
-    boolean isDead(Header header) {
+    boolean isDeleted(Header header) {
         var live = complete.get(header.writer());
         return live != null
                 && header.publication() > 0
                 && header.publication() <= live.publication()
-                && !RecordGcRules.areImmortal(header.type())
+                && !RecordGcRules.isPermanent(header.type())
                 && !live.hashes().contains(hash(header.type(), header.subject()));
     }
 
-    /**
-     * The result of looking up a record in the rosters of a scope.
-     */
+    /** The result of looking up a record in the rosters of a scope. */
     enum Listed {
-        /**
-         * There is no complete roster.
-         */
+        /** There is no complete roster. */
         UNKNOWN,
-        /**
-         * At least one roster lists the record.
-         */
+        /** At least one roster lists the record. */
         YES,
-        /**
-         * There are complete rosters, but none lists the record.
-         */
+        /** There are complete rosters, but none lists the record. */
         NO
     }
 
     /**
-     * Looks up a record in the rosters of the matching writers, regardless of its publication number.
+     * Looks up a record in the rosters of the matching writers, regardless of its publication
+     * number.
      */
-    Listed list(RecordType type, Subject subject, Predicate<RecordKey> writers) {
+    Listed lookUp(RecordType type, Subject subject, Predicate<RecordKey> writers) {
         var name = hash(type, subject);
         var listed = Listed.UNKNOWN;
         for (var roster : complete.entrySet()) {
@@ -107,7 +101,7 @@ public final class Rosters {
             if (!complete.containsKey(writer) && isComplete(own)) {
                 var hashes = new TreeSet<Bytes>();
                 own.forEach(slice -> hashes.addAll(slice.live()));
-                complete.put(writer, new Live(publication, hashes));
+                complete.put(writer, new CompleteRoster(publication, hashes));
             }
         });
     }

@@ -9,8 +9,12 @@ import java.util.Collections;
 import java.util.function.Predicate;
 
 /**
- * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes to. Scopes are checked individually instead of being listed, because a connector serves thousands of nodes.
- * @param all whether the node may read every scope, in which case {@code scopes} need not be evaluated
+ * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes
+ * to. Scopes are checked individually instead of being listed, because a connector serves thousands
+ * of nodes.
+ *
+ * @param all whether the node may read every scope, in which case {@code scopes} need not be
+ *     evaluated
  */
 public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
     public static final ScopeAcl ALL = new ScopeAcl(true, _ -> true);
@@ -22,31 +26,33 @@ public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
             return NONE;
         }
         var own = grant.payload();
-        return own.isEdge() ? new ScopeAcl(false, scope -> sees(node, own, scope, view)) : ALL;
+        return own.isEdge() ? new ScopeAcl(false, scope -> mayRead(node, own, scope, view)) : ALL;
     }
 
     public boolean covers(Scope scope) {
         return all || scopes.test(scope);
     }
 
-    private static boolean sees(Subject node, NodeGrant own, Scope scope, View view) {
+    private static boolean mayRead(Subject node, NodeGrant own, Scope scope, View view) {
         return switch (scope) {
             case Scope.Fabric() -> true;
             case Scope.Site(var site) -> own.site().equals(site);
             case Scope.OfCommunity(var name) -> own.communities().contains(name);
-            case Scope.OfService _ -> scope.isShelf();
+            case Scope.OfService _ -> scope.isServiceShard();
             case Scope.OfNode(var other) ->
                     other.equals(node)
                             || own.backbone().contains(other)
-                            || isMate(own, other, view)
+                            || sharesSiteOrCommunity(own, other, view)
                             || isConnector(other, view);
         };
     }
 
     /**
-     * Returns whether the other node shares a site or Community with this grant. Both the other node's grant and the Community records are checked, because an edge does not store all Communities of its peers.
+     * Returns whether the other node shares a site or Community with this grant. Both the other
+     * node's grant and the Community records are checked, because an edge does not store all
+     * Communities of its peers.
      */
-    private static boolean isMate(NodeGrant own, Subject other, View view) {
+    private static boolean sharesSiteOrCommunity(NodeGrant own, Subject other, View view) {
         var grant = view.grant(other);
         return (grant != null
                         && (grant.payload().site().equals(own.site())

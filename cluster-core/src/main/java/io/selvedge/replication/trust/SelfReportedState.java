@@ -12,35 +12,37 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the pods and peer latencies that nodes report about themselves. Only a node's own records are trusted, and only for pod addresses within its grant. The values are read from the view on demand, because few are needed.
+ * Reads the pods and peer latencies that nodes report about themselves. Only a node's own records
+ * are trusted, and only for pod addresses within its grant. The values are read from the view on
+ * demand, because few are needed.
  */
 final class SelfReportedState {
     private SelfReportedState() {}
 
     static LocalPods pods(View view, Subject node) {
         var grant = view.grant(node);
-        var said = said(view, node, LocalPods.class);
-        if (grant == null || said == null) {
+        var reported = reported(view, node, LocalPods.class);
+        if (grant == null || reported == null) {
             return LocalPods.NONE;
         }
-        var entries = new TreeSet<>(said.entries());
+        var entries = new TreeSet<>(reported.entries());
         return entries.removeIf(entry ->
                 grant.payload().podCidrs().stream().noneMatch(own -> own.contains(entry.address())))
-                ? new LocalPods(entries, said.unheard())
-                : said;
+                ? new LocalPods(entries, reported.unheard())
+                : reported;
     }
 
-    static PeerLatencies links(View view, Subject node) {
+    static PeerLatencies latencies(View view, Subject node) {
         return Objects.requireNonNullElse(
-                said(view, node, PeerLatencies.class), PeerLatencies.NONE);
+                reported(view, node, PeerLatencies.class), PeerLatencies.NONE);
     }
 
-    static <P extends Payload> @Nullable P said(View view, Subject node, Class<P> kind) {
-        for (var statement : view.held(new Scope.OfNode(node))) {
-            if (kind.isInstance(statement.payload())
-                    && statement.header().subject().equals(node)
-                    && node.equals(view.writerOf(statement.header().writer()))) {
-                return kind.cast(statement.payload());
+    static <P extends Payload> @Nullable P reported(View view, Subject node, Class<P> kind) {
+        for (var record : view.stored(new Scope.OfNode(node))) {
+            if (kind.isInstance(record.payload())
+                    && record.header().subject().equals(node)
+                    && node.equals(view.writerOf(record.header().writer()))) {
+                return kind.cast(record.payload());
             }
         }
         return null;

@@ -9,15 +9,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Compares two sorted maps in a single pass, without key lookups.
- */
+/** Compares two sorted maps in a single pass, without key lookups. */
 final class SortedMapDiff {
     private SortedMapDiff() {}
 
-    /**
-     * Returns the keys whose values differ or that are present in only one map.
-     */
+    /** Returns the keys whose values differ or that are present in only one map. */
     @SuppressWarnings("ReferenceEquality") // identical maps need no comparison
     static <K extends Comparable<K>, V> SortedSet<K> differing(
             SortedMap<K, V> before, SortedMap<K, V> after) {
@@ -25,10 +21,10 @@ final class SortedMapDiff {
         if (before == after) {
             return differing;
         }
-        var was = before.entrySet().iterator();
-        var is = after.entrySet().iterator();
-        var old = next(was);
-        var now = next(is);
+        var beforeEntries = before.entrySet().iterator();
+        var afterEntries = after.entrySet().iterator();
+        var old = next(beforeEntries);
+        var now = next(afterEntries);
         while (old != null && now != null) {
             int order = old.getKey().compareTo(now.getKey());
             if (order < 0 || (order == 0 && !old.getValue().equals(now.getValue()))) {
@@ -36,13 +32,13 @@ final class SortedMapDiff {
             } else if (order > 0) {
                 differing.add(now.getKey());
             }
-            old = order <= 0 ? next(was) : old;
-            now = order >= 0 ? next(is) : now;
+            old = order <= 0 ? next(beforeEntries) : old;
+            now = order >= 0 ? next(afterEntries) : now;
         }
-        for (; old != null; old = next(was)) {
+        for (; old != null; old = next(beforeEntries)) {
             differing.add(old.getKey());
         }
-        for (; now != null; now = next(is)) {
+        for (; now != null; now = next(afterEntries)) {
             differing.add(now.getKey());
         }
         return differing;

@@ -11,7 +11,9 @@ import java.util.TreeSet;
 
 /**
  * The scopes whose records a node replicates.
- * @param all whether the node replicates every scope, as all nodes except edges do; {@code scopes} is then empty
+ *
+ * @param all whether the node replicates every scope, as all nodes except edges do; {@code scopes}
+ *     is then empty
  */
 public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
     public static final Subscriptions ALL = new Subscriptions(true, Collections.emptySortedSet());
@@ -25,9 +27,7 @@ public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
         return new Subscriptions(false, new TreeSet<>(scopes));
     }
 
-    /**
-     * Returns the scopes that {@code self} must replicate according to the view.
-     */
+    /** Returns the scopes that {@code self} must replicate according to the view. */
     static Subscriptions of(Subject self, View view) {
         var grant = view.grant(self);
         var scopes = new TreeSet<Scope>();
@@ -44,11 +44,11 @@ public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
                 return ALL;
             }
             scopes.add(new Scope.Site(own.site()));
-            scopes.addAll(Scope.OfService.SHELVES);
+            scopes.addAll(Scope.OfService.SHARDS);
             nodes.addAll(own.backbone());
             view.grants()
-                    .forEach((mate, theirs) -> {
-                        if (theirs.payload().site().equals(own.site())) {
+                    .forEach((mate, other) -> {
+                        if (other.payload().site().equals(own.site())) {
                             nodes.add(mate);
                         }
                     });

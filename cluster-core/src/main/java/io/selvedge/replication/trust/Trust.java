@@ -28,19 +28,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The trusted authorities, their constraints, and the revoked keys.
- * <p>The root lists the authorities. The root and all authorities can revoke keys, but the root key cannot be revoked. A revocation stays valid if its writer is later revoked. An authority that is no longer trusted is therefore revoked but remains listed.
- * <p>A site authority can revoke a key only if the highest-priority grant for that key is within its constraints. Issuing its own grant for the key does not let it revoke a node of an unconstrained authority, or a node of another site authority whose grant has a proof of possession.
+ *
+ * <p>The root lists the authorities. The root and all authorities can revoke keys, but the root key
+ * cannot be revoked. A revocation stays valid if its writer is later revoked. An authority that is
+ * no longer trusted is therefore revoked but remains listed.
+ *
+ * <p>A site authority can revoke a key only if the highest-priority grant for that key is within
+ * its constraints. Issuing its own grant for the key does not let it revoke a node of an
+ * unconstrained authority, or a node of another site authority whose grant has a proof of
+ * possession.
  */
 public final class Trust {
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /**
-     * Orders records from newest to oldest version.
-     */
-    private static final Comparator<DecodedRecord> NEWEST =
-            Comparator.<DecodedRecord, Version>comparing(statement -> statement.header().version())
+    /** Orders records from newest to oldest version. */
+    private static final Comparator<DecodedRecord> NEWEST_FIRST =
+            Comparator.<DecodedRecord, Version>comparing(record -> record.header().version())
                     .reversed()
-                    .thenComparing(statement -> statement.header().subject());
+                    .thenComparing(record -> record.header().subject());
 
     private final RecordKey root;
     private final Map<RecordKey, AuthorityConstraints> authorities = new TreeMap<>();
@@ -52,41 +57,40 @@ public final class Trust {
         this.root = root;
     }
 
-    static Trust of(RecordKey root, Map<Scope, List<DecodedRecord>> held) {
+    static Trust of(RecordKey root, Map<Scope, List<DecodedRecord>> stored) {
         var trust = new Trust(root);
-        var fabric = held.getOrDefault(FABRIC, List.of());
+        var fabric = stored.getOrDefault(FABRIC, List.of());
         fabric.stream()
-                .filter(statement -> statement.payload() instanceof TrustBundle)
-                .filter(statement -> statement.header().writer().equals(root))
-                .min(NEWEST)
-                .ifPresent(trust::list);
-        var limited = trust.takeRevocations(fabric);
-        if (!limited.isEmpty()) {
-            trust.takeLimited(limited, held);
+                .filter(record -> record.payload() instanceof TrustBundle)
+                .filter(record -> record.header().writer().equals(root))
+                .min(NEWEST_FIRST)
+                .ifPresent(trust::applyBundle);
+        var constrained = trust.applyRevocations(fabric);
+        if (!constrained.isEmpty()) {
+            trust.applySiteRevocations(constrained, stored);
         }
         return trust;
     }
 
-    /**
-     * Returns the priority of a record, or null if its writer is not authorized to publish it.
-     */
-    @Nullable AuthorityPriority rank(DecodedRecord statement) {
-        var writer = statement.header().writer();
+    /** Returns the priority of a record, or null if its writer is not authorized to publish it. */
+    @Nullable AuthorityPriority priority(DecodedRecord record) {
+        var writer = record.header().writer();
         if (revoked.contains(writer)) {
             return null;
         }
-        return statement.payload() instanceof NodeGrant grant
-                ? rank(writer, grant)
-                : unlimited(writer);
+        return record.payload() instanceof NodeGrant grant
+                ? priority(writer, grant)
+                : unconstrained(writer);
     }
 
     /**
-     * Returns whether an authority's record is in the correct scope. A grant must also be for a key that is neither revoked nor an authority key.
+     * Returns whether an authority's record is in the correct scope. A grant must also be for a key
+     * that is neither revoked nor an authority key.
      */
-    boolean fits(DecodedRecord statement) {
-        var scope = statement.header().scope();
-        var subject = statement.header().subject();
-        return switch (statement.payload()) {
+    boolean isValidClaim(DecodedRecord record) {
+        var scope = record.header().scope();
+        var subject = record.header().subject();
+        return switch (record.payload()) {
             case FabricSettings _ -> scope.equals(FABRIC);
             case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
             case NodeGrant grant ->
@@ -106,53 +110,54 @@ public final class Trust {
     }
 
     /**
-     * Returns whether the root or an unconstrained authority revoked the key. This depends only on the {@code fabric} scope.
+     * Returns whether the root or an unconstrained authority revoked the key. This depends only on
+     * the {@code fabric} scope.
      */
     public boolean isRevokedByAuthority(RecordKey key) {
         return revokedByAuthority.contains(key);
     }
 
     /**
-     * Returns whether a site authority published a revocation for the key. The key's grant determines whether that revocation is valid.
+     * Returns whether a site authority published a revocation for the key. The key's grant
+     * determines whether that revocation is valid.
      */
     boolean isContested(RecordKey key) {
         return contested.contains(key);
     }
 
-    /**
-     * Returns whether the key belongs to the root or to a listed authority that is not revoked.
-     */
-    boolean isHeeded(RecordKey key) {
+    /** Returns whether the key belongs to the root or to a listed authority that is not revoked. */
+    boolean isActiveAuthority(RecordKey key) {
         return isAuthority(key) && !revokedByAuthority.contains(key);
     }
 
     /**
-     * Returns whether the key belongs to the root or to an unconstrained authority that is not revoked.
+     * Returns whether the key belongs to the root or to an unconstrained authority that is not
+     * revoked.
      */
-    public boolean isUnlimited(RecordKey key) {
-        return unlimited(key) != null && !isRevoked(key);
+    public boolean isUnconstrained(RecordKey key) {
+        return unconstrained(key) != null && !isRevoked(key);
     }
 
     /**
-     * Returns the keys of the root and of all unconstrained, unrevoked authorities, highest priority first.
+     * Returns the keys of the root and of all unconstrained, unrevoked authorities, highest
+     * priority first.
      */
-    public List<RecordKey> unlimited() {
+    public List<RecordKey> unconstrained() {
         return Stream.concat(Stream.of(root), authorities.keySet().stream())
-                .filter(this::isUnlimited)
+                .filter(this::isUnconstrained)
                 .toList();
     }
 
-    /**
-     * Returns whether both objects trust the same authorities with the same constraints.
-     */
+    /** Returns whether both objects trust the same authorities with the same constraints. */
     public boolean sameAuthorities(Trust other) {
         return authorities.equals(other.authorities)
                 && authorities.keySet().stream()
-                        .allMatch(key -> isHeeded(key) == other.isHeeded(key));
+                        .allMatch(key -> isActiveAuthority(key) == other.isActiveAuthority(key));
     }
 
     /**
-     * Returns the keys that the root or an unconstrained authority has revoked since an earlier state.
+     * Returns the keys that the root or an unconstrained authority has revoked since an earlier
+     * state.
      */
     public Set<RecordKey> revokedSince(Trust before) {
         var since = new TreeSet<>(revokedByAuthority);
@@ -161,19 +166,21 @@ public final class Trust {
     }
 
     /**
-     * Returns whether any of the records affects trust, because it grants a key that a site authority tried to revoke.
+     * Returns whether any of the records affects trust, because it grants a key that a site
+     * authority tried to revoke.
      */
-    boolean hangsOn(Collection<DecodedRecord> statements) {
+    boolean dependsOn(Collection<DecodedRecord> records) {
         return !contested.isEmpty()
-                && statements.stream()
-                        .anyMatch(statement ->
-                                statement.payload() instanceof NodeGrant grant
+                && records.stream()
+                        .anyMatch(record ->
+                                record.payload() instanceof NodeGrant grant
                                         && contested.contains(grant.recordKey()));
     }
 
-    private void list(DecodedRecord bundle) {
-        if (bundle.payload() instanceof TrustBundle says) {
-            says.authorities().forEach(one -> authorities.put(one.key(), one.limits()));
+    private void applyBundle(DecodedRecord bundle) {
+        if (bundle.payload() instanceof TrustBundle payload) {
+            payload.authorities()
+                    .forEach(authority -> authorities.put(authority.key(), authority.limits()));
             authorities.remove(root);
         }
     }
@@ -181,61 +188,63 @@ public final class Trust {
     /**
      * Applies the revocations from unconstrained writers and returns those from site authorities.
      */
-    private List<DecodedRecord> takeRevocations(Collection<DecodedRecord> fabric) {
-        var limited = new ArrayList<DecodedRecord>();
-        for (var statement : fabric) {
-            if (statement.payload() instanceof Revocation says) {
-                for (var key : Revocations.keys(statement, says)) {
-                    if (!key.equals(root) && !take(key, statement.header().writer())) {
-                        limited.add(statement);
+    private List<DecodedRecord> applyRevocations(Collection<DecodedRecord> fabric) {
+        var constrained = new ArrayList<DecodedRecord>();
+        for (var record : fabric) {
+            if (record.payload() instanceof Revocation payload) {
+                for (var key : Revocations.keys(record, payload)) {
+                    if (!key.equals(root) && !applyRevocation(key, record.header().writer())) {
+                        constrained.add(record);
                     }
                 }
             }
         }
-        return limited;
+        return constrained;
     }
 
     /**
-     * Applies the revocation of a key. Returns false if its validity depends on the constraints of a site authority.
+     * Applies the revocation of a key. Returns false if its validity depends on the constraints of
+     * a site authority.
      */
-    private boolean take(RecordKey key, RecordKey writer) {
-        if (unlimited(writer) != null) {
+    private boolean applyRevocation(RecordKey key, RecordKey writer) {
+        if (unconstrained(writer) != null) {
             revoked.add(key);
             revokedByAuthority.add(key);
             return true;
         }
-        boolean limited = authorities.containsKey(writer) && !isAuthority(key);
-        if (limited) {
+        boolean constrained = authorities.containsKey(writer) && !isAuthority(key);
+        if (constrained) {
             contested.add(key);
         }
-        return !limited;
+        return !constrained;
     }
 
-    private void takeLimited(
-            List<DecodedRecord> revocations, Map<Scope, List<DecodedRecord>> held) {
+    private void applySiteRevocations(
+            List<DecodedRecord> revocations, Map<Scope, List<DecodedRecord>> stored) {
         var holders = new HashMap<RecordKey, AuthorityClaim<NodeGrant>>();
-        for (var scope : held.values()) {
-            for (var statement : scope) {
-                if (statement.payload() instanceof NodeGrant grant
+        for (var scope : stored.values()) {
+            for (var record : scope) {
+                if (record.payload() instanceof NodeGrant grant
                         && contested.contains(grant.recordKey())) {
-                    var header = statement.header();
-                    var rank = rank(header.writer(), grant);
-                    if (rank != null && header.scope().equals(new Scope.OfNode(header.subject()))) {
+                    var header = record.header();
+                    var priority = priority(header.writer(), grant);
+                    if (priority != null
+                            && header.scope().equals(new Scope.OfNode(header.subject()))) {
                         var claim =
                                 new AuthorityClaim<>(
-                                        rank, header.subject(), header.version(), grant);
+                                        priority, header.subject(), header.version(), grant);
                         holders.merge(
                                 grant.recordKey(), claim, (a, b) -> a.compareTo(b) <= 0 ? a : b);
                     }
                 }
             }
         }
-        for (var statement : revocations) {
-            var limits = authorities.get(statement.header().writer());
-            if (limits != null && statement.payload() instanceof Revocation says) {
-                for (var key : Revocations.keys(statement, says)) {
+        for (var record : revocations) {
+            var constraints = authorities.get(record.header().writer());
+            if (constraints != null && record.payload() instanceof Revocation payload) {
+                for (var key : Revocations.keys(record, payload)) {
                     var holder = holders.get(key);
-                    if (holder != null && limits.permits(holder.payload())) {
+                    if (holder != null && constraints.permits(holder.payload())) {
                         revoked.add(key);
                     }
                 }
@@ -243,18 +252,18 @@ public final class Trust {
         }
     }
 
-    private @Nullable AuthorityPriority rank(RecordKey writer, NodeGrant grant) {
-        var limits = authorities.get(writer);
-        var rank =
-                limits instanceof AuthorityConstraints.OfSites && limits.permits(grant)
+    private @Nullable AuthorityPriority priority(RecordKey writer, NodeGrant grant) {
+        var constraints = authorities.get(writer);
+        var priority =
+                constraints instanceof AuthorityConstraints.OfSites && constraints.permits(grant)
                         ? new AuthorityPriority(AuthorityPriority.Level.SITE_AUTHORITY, writer)
-                        : unlimited(writer);
-        return rank == null
+                        : unconstrained(writer);
+        return priority == null
                 ? null
-                : new AuthorityPriority(rank.level(), grant.possession().size() > 0, writer);
+                : new AuthorityPriority(priority.level(), grant.possession().size() > 0, writer);
     }
 
-    private @Nullable AuthorityPriority unlimited(RecordKey writer) {
+    private @Nullable AuthorityPriority unconstrained(RecordKey writer) {
         if (writer.equals(root)) {
             return new AuthorityPriority(AuthorityPriority.Level.ROOT, writer);
         }

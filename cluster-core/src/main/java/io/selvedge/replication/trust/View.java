@@ -36,90 +36,95 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted state that a node derives from its stored records. It depends only on the set of records and the root key, not on the order of arrival. Records that no grant authorizes, or that were signed with a revoked key, are stored but not trusted. A record becomes trusted as soon as its grant arrives.
+ * The trusted state that a node derives from its stored records. It depends only on the set of
+ * records and the root key, not on the order of arrival. Records that no grant authorizes, or that
+ * were signed with a revoked key, are stored but not trusted. A record becomes trusted as soon as
+ * its grant arrives.
+ *
  * <p>Immutable. Two views are equal if their trusted state is equal.
  */
 public final class View {
     private static final Scope FABRIC = new Scope.Fabric();
 
     private final RecordKey root;
-    private final Map<Scope, List<DecodedRecord>> held;
+    private final Map<Scope, List<DecodedRecord>> stored;
     private final Trust trust;
-    private final @Nullable Believed<FabricSettings> settings;
-    private final Grants grants;
-    private final SortedMap<String, Believed<Community>> communities;
-    private final PeerEndpoints sightings;
+    private final @Nullable Trusted<FabricSettings> settings;
+    private final GrantIndex grants;
+    private final SortedMap<String, Trusted<Community>> communities;
+    private final PeerEndpoints endpoints;
 
     private View(
             RecordKey root,
-            Map<Scope, List<DecodedRecord>> held,
+            Map<Scope, List<DecodedRecord>> stored,
             Trust trust,
-            @Nullable Believed<FabricSettings> settings,
-            Grants grants,
-            SortedMap<String, Believed<Community>> communities,
-            PeerEndpoints sightings) {
+            @Nullable Trusted<FabricSettings> settings,
+            GrantIndex grants,
+            SortedMap<String, Trusted<Community>> communities,
+            PeerEndpoints endpoints) {
         this.root = root;
-        this.held = held;
+        this.stored = stored;
         this.trust = trust;
         this.settings = settings;
         this.grants = grants;
         this.communities = communities;
-        this.sightings = sightings;
+        this.endpoints = endpoints;
     }
 
     /**
      * A trusted payload and a reference to its record, formatted as {@code type subject@version}.
      */
-    public record Believed<P extends Payload>(P payload, String record) {
-        static <P extends Payload> Believed<P> of(P says, Subject subject, Version version) {
-            return new Believed<>(says, says.type() + " " + subject + "@" + version);
+    public record Trusted<P extends Payload>(P payload, String record) {
+        static <P extends Payload> Trusted<P> of(P payload, Subject subject, Version version) {
+            return new Trusted<>(payload, payload.type() + " " + subject + "@" + version);
         }
     }
 
-    /**
-     * Builds the view from decoded records, with the given root key as the trust anchor.
-     */
-    public static View of(Collection<DecodedRecord> statements, RecordKey root) {
-        var held = new HashMap<Scope, List<DecodedRecord>>();
-        for (var statement : statements) {
-            held.computeIfAbsent(statement.header().scope(), _ -> new ArrayList<>()).add(statement);
+    /** Builds the view from decoded records, with the given root key as the trust anchor. */
+    public static View of(Collection<DecodedRecord> records, RecordKey root) {
+        var stored = new HashMap<Scope, List<DecodedRecord>>();
+        for (var record : records) {
+            stored.computeIfAbsent(record.header().scope(), _ -> new ArrayList<>()).add(record);
         }
-        return of(held, root);
+        return of(stored, root);
     }
 
-    private static View of(Map<Scope, List<DecodedRecord>> held, RecordKey root) {
-        var trust = Trust.of(root, held);
+    private static View of(Map<Scope, List<DecodedRecord>> stored, RecordKey root) {
+        var trust = Trust.of(root, stored);
         var settings =
                 AuthorityClaim.first(
-                        FabricSettings.class, held.getOrDefault(FABRIC, List.of()), trust);
+                        FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
         var claims = new ArrayList<AuthorityClaim<NodeGrant>>();
         var nodes = new ArrayList<Subject>();
-        var communities = new TreeMap<String, Believed<Community>>();
-        held.forEach((scope, said) -> {
+        var communities = new TreeMap<String, Trusted<Community>>();
+        stored.forEach((scope, decoded) -> {
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityClaim.first(NodeGrant.class, said, trust);
+                var claim = AuthorityClaim.first(NodeGrant.class, decoded, trust);
                 if (claim != null) {
                     claims.add(claim);
                 }
             } else if (scope instanceof Scope.OfCommunity(var name)) {
-                putCommunity(communities, name, said, trust);
+                putCommunity(communities, name, decoded, trust);
             }
         });
-        var grants = Grants.of(claims);
-        var believed = settings == null ? null : settings.believed();
-        var sightings = new PeerEndpoints().with(nodes, held, grants, overlay(believed));
-        return new View(root, held, trust, believed, grants, communities, sightings);
+        var grants = GrantIndex.of(claims);
+        var trustedSettings = settings == null ? null : settings.toTrusted();
+        var endpoints = new PeerEndpoints().with(nodes, stored, grants, overlay(trustedSettings));
+        return new View(root, stored, trust, trustedSettings, grants, communities, endpoints);
     }
 
     /**
-     * Returns the view after some scopes changed. The result equals that of {@link #of} for all current records. A change to one node is cheap, whereas a change to trust or settings rebuilds the whole view.
+     * Returns the view after some scopes changed. The result equals that of {@link #of} for all
+     * current records. A change to one node is cheap, whereas a change to trust or settings
+     * rebuilds the whole view.
+     *
      * @param changed all current records of each scope that changed
      */
     public View update(Map<Scope, List<DecodedRecord>> changed) {
-        var now = new HashMap<>(held);
+        var now = new HashMap<>(stored);
         boolean rebuild = false;
-        var others = new HashSet<Scope>();
+        var changedScopes = new HashSet<Scope>();
         for (var change : changed.entrySet()) {
             var after = List.copyOf(change.getValue());
             var before =
@@ -127,120 +132,112 @@ public final class View {
             if (!after.equals(before)) {
                 rebuild |=
                         change.getKey().equals(FABRIC)
-                                || trust.hangsOn(after)
-                                || (before != null && trust.hangsOn(before));
-                others.add(change.getKey());
+                                || trust.dependsOn(after)
+                                || (before != null && trust.dependsOn(before));
+                changedScopes.add(change.getKey());
             }
         }
-        return rebuild ? of(now, root) : others.isEmpty() ? this : within(now, others);
+        return rebuild
+                ? of(now, root)
+                : changedScopes.isEmpty() ? this : recompute(now, changedScopes);
     }
 
-    /**
-     * Returns the view that would result from also storing the given record.
-     */
+    /** Returns the view that would result from also storing the given record. */
     public View with(SignedRecord record) {
-        var after = new ArrayList<>(held(record.scope()));
-        Revocations.statement(record).ifPresent(after::add);
+        var after = new ArrayList<>(stored(record.scope()));
+        Revocations.decode(record).ifPresent(after::add);
         return update(Map.of(record.scope(), after));
     }
 
-    /**
-     * Recomputes the given node and Community scopes. Trust and settings must be unchanged.
-     */
-    private View within(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
+    /** Recomputes the given node and Community scopes. Trust and settings must be unchanged. */
+    private View recompute(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
         var claims = new TreeMap<Subject, Optional<AuthorityClaim<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
         var communitiesNow = new TreeMap<>(communities);
         for (var scope : changed) {
-            var said = now.getOrDefault(scope, List.of());
+            var decoded = now.getOrDefault(scope, List.of());
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorityClaim.first(NodeGrant.class, said, trust);
+                var claim = AuthorityClaim.first(NodeGrant.class, decoded, trust);
                 if (!Objects.equals(claim, grants.claim(node))) {
                     claims.put(node, Optional.ofNullable(claim));
                 }
             } else if (scope instanceof Scope.OfCommunity(var name)) {
-                putCommunity(communitiesNow, name, said, trust);
+                putCommunity(communitiesNow, name, decoded, trust);
             }
         }
         var grantsNow = claims.isEmpty() ? grants : grants.with(claims);
         if (!claims.isEmpty()) {
-            nodes.addAll(touched(grants, grantsNow, now.keySet()));
+            nodes.addAll(affectedNodes(grants, grantsNow, now.keySet()));
         }
-        var sightingsNow =
+        var endpointsNow =
                 nodes.isEmpty()
-                        ? sightings
-                        : sightings.with(nodes, now, grantsNow, overlay(settings));
-        return new View(root, now, trust, settings, grantsNow, communitiesNow, sightingsNow);
+                        ? endpoints
+                        : endpoints.with(nodes, now, grantsNow, overlay(settings));
+        return new View(root, now, trust, settings, grantsNow, communitiesNow, endpointsNow);
     }
 
-    /**
-     * Returns the nodes whose trusted endpoints may be affected by a change of grants.
-     */
-    private static Set<Subject> touched(Grants before, Grants after, Set<Scope> scopes) {
-        Set<Subject> touched = new HashSet<>(after.changedSince(before));
+    /** Returns the nodes whose trusted endpoints may be affected by a change of grants. */
+    private static Set<Subject> affectedNodes(
+            GrantIndex before, GrantIndex after, Set<Scope> scopes) {
+        Set<Subject> affectedNodes = new HashSet<>(after.changedSince(before));
         boolean connectors =
-                touched.stream()
+                affectedNodes.stream()
                         .anyMatch(node -> before.isConnector(node) || after.isConnector(node));
         if (connectors) {
             scopes.forEach(scope -> {
                 if (scope instanceof Scope.OfNode(var node)) {
-                    touched.add(node);
+                    affectedNodes.add(node);
                 }
             });
         }
-        return touched;
+        return affectedNodes;
     }
 
     private static void putCommunity(
-            Map<String, Believed<Community>> communities,
+            Map<String, Trusted<Community>> communities,
             String name,
-            List<DecodedRecord> said,
+            List<DecodedRecord> decoded,
             Trust trust) {
-        var claim = AuthorityClaim.first(Community.class, said, trust);
+        var claim = AuthorityClaim.first(Community.class, decoded, trust);
         if (claim == null) {
             communities.remove(name);
         } else {
-            communities.put(name, claim.believed());
+            communities.put(name, claim.toTrusted());
         }
     }
 
-    private static NonUnderlayCidrs overlay(@Nullable Believed<FabricSettings> settings) {
+    private static NonUnderlayCidrs overlay(@Nullable Trusted<FabricSettings> settings) {
         return new NonUnderlayCidrs(settings == null ? null : settings.payload());
     }
 
-    /**
-     * Returns all decoded records of a scope, including untrusted ones.
-     */
-    public List<DecodedRecord> held(Scope scope) {
-        return held.getOrDefault(scope, List.of());
+    /** Returns all decoded records of a scope, including untrusted ones. */
+    public List<DecodedRecord> stored(Scope scope) {
+        return stored.getOrDefault(scope, List.of());
     }
 
     public Trust trust() {
         return trust;
     }
 
-    /**
-     * Returns the rules that decide which records in a scope are garbage.
-     */
-    public RecordGcRules deaths(Scope scope) {
-        return RecordGcRules.in(scope, held(scope), trust);
+    /** Returns the rules that decide which records in a scope are garbage. */
+    public RecordGcRules gcRules(Scope scope) {
+        return RecordGcRules.forScope(scope, stored(scope), trust);
+    }
+
+    /** Returns whether a record should be deleted, based on the stored records of its scope. */
+    public boolean isGarbage(SignedRecord record) {
+        return !RecordGcRules.isPermanent(record.header().type())
+                && gcRules(record.scope()).isGarbage(record);
     }
 
     /**
-     * Returns whether a record should be deleted, based on the stored records of its scope.
-     */
-    public boolean isDead(SignedRecord record) {
-        return !RecordGcRules.areImmortal(record.header().type())
-                && deaths(record.scope()).include(record);
-    }
-
-    /**
-     * Returns the highest epoch in which an authority has published fabric settings, or 0. The epoch increases when the journal is restored or rebuilt.
+     * Returns the highest epoch in which an authority has published fabric settings, or 0. The
+     * epoch increases when the journal is restored or rebuilt.
      */
     public long epoch() {
-        return held.getOrDefault(FABRIC, List.of()).stream()
-                .filter(said -> said.payload() instanceof FabricSettings)
+        return stored.getOrDefault(FABRIC, List.of()).stream()
+                .filter(decoded -> decoded.payload() instanceof FabricSettings)
                 .map(DecodedRecord::header)
                 .filter(header -> isAuthority(header.writer()) && !isRevoked(header.writer()))
                 .mapToLong(header -> header.version().epoch())
@@ -248,65 +245,58 @@ public final class View {
                 .orElse(0);
     }
 
-    /**
-     * Returns the fabric settings, or null if they are not yet known.
-     */
-    public @Nullable Believed<FabricSettings> settings() {
+    /** Returns the fabric settings, or null if they are not yet known. */
+    public @Nullable Trusted<FabricSettings> settings() {
         return settings;
     }
 
-    public SortedMap<Subject, Believed<NodeGrant>> grants() {
-        return grants.believed();
+    public SortedMap<Subject, Trusted<NodeGrant>> grants() {
+        return grants.trusted();
     }
 
-    public @Nullable Believed<NodeGrant> grant(Subject node) {
-        return grants.believed(node);
+    public @Nullable Trusted<NodeGrant> grant(Subject node) {
+        return grants.trusted(node);
     }
 
-    public @Nullable Believed<Endpoint> endpoint(Subject node) {
-        return sightings.endpoint(node);
+    public @Nullable Trusted<Endpoint> endpoint(Subject node) {
+        return endpoints.endpoint(node);
     }
 
-    public @Nullable Believed<Observation> observation(Subject node) {
-        return sightings.observation(node);
+    public @Nullable Trusted<Observation> observation(Subject node) {
+        return endpoints.observation(node);
     }
 
-    public @Nullable Believed<NatMapping> mapping(Subject node) {
-        return sightings.mapping(node);
+    public @Nullable Trusted<NatMapping> mapping(Subject node) {
+        return endpoints.mapping(node);
     }
 
     /**
-     * Returns the active connectors that a node reports, starting with the connector through which it sends. Empty if the node has reported none.
+     * Returns the active connectors that a node reports, starting with the connector through which
+     * it sends. Empty if the node has reported none.
      */
     public List<Subject> connectorsOf(Subject node) {
-        var said = sightings.connectors(node);
-        return said == null ? List.of() : said.payload().connectors();
+        var decoded = endpoints.connectors(node);
+        return decoded == null ? List.of() : decoded.payload().connectors();
     }
 
-    /**
-     * Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs.
-     */
+    /** Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs. */
     public LocalPods pods(Subject node) {
         return SelfReportedState.pods(this, node);
     }
 
-    /**
-     * Returns the latencies to its peers that a node reports.
-     */
-    public PeerLatencies links(Subject node) {
-        return SelfReportedState.links(this, node);
+    /** Returns the latencies to its peers that a node reports. */
+    public PeerLatencies latencies(Subject node) {
+        return SelfReportedState.latencies(this, node);
     }
 
-    /**
-     * Returns the nodes whose records were added, changed or removed since an earlier view.
-     */
+    /** Returns the nodes whose records were added, changed or removed since an earlier view. */
     @SuppressWarnings("ReferenceEquality") // a scope's list is replaced when it changes
     public Set<Subject> rewrittenSince(View before) {
         var nodes = new HashSet<Subject>();
-        for (var view : held == before.held ? List.<View>of() : List.of(this, before)) {
-            for (var scope : view.held.keySet()) {
+        for (var view : stored == before.stored ? List.<View>of() : List.of(this, before)) {
+            for (var scope : view.stored.keySet()) {
                 if (scope instanceof Scope.OfNode(var node)
-                        && held.get(scope) != before.held.get(scope)) {
+                        && stored.get(scope) != before.stored.get(scope)) {
                     nodes.add(node);
                 }
             }
@@ -314,34 +304,29 @@ public final class View {
         return nodes;
     }
 
-    public SortedMap<String, Believed<Community>> communities() {
+    public SortedMap<String, Trusted<Community>> communities() {
         return Collections.unmodifiableSortedMap(communities);
     }
 
-    /**
-     * Returns the node whose trusted grant has this fabric address, or null.
-     */
+    /** Returns the node whose trusted grant has this fabric address, or null. */
     public @Nullable Subject nodeAt(IpAddress fabricAddress) {
         return grants.nodeAt(fabricAddress);
     }
 
     /**
-     * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or several.
+     * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or
+     * several.
      */
-    public @Nullable Subject podsIn(Cidr prefix) {
-        return grants.podsIn(prefix);
+    public @Nullable Subject podCidrOwner(Cidr prefix) {
+        return grants.podCidrOwner(prefix);
     }
 
-    /**
-     * Returns the node whose trusted grant has this record key, or null.
-     */
+    /** Returns the node whose trusted grant has this record key, or null. */
     public @Nullable Subject writerOf(RecordKey key) {
         return grants.writerOf(key);
     }
 
-    /**
-     * Returns whether the key belongs to the root or to a listed authority, even a revoked one.
-     */
+    /** Returns whether the key belongs to the root or to a listed authority, even a revoked one. */
     public boolean isAuthority(RecordKey key) {
         return trust.isAuthority(key);
     }
@@ -351,7 +336,8 @@ public final class View {
     }
 
     /**
-     * Returns the members of a Community. A node is a member only if the Community lists the node and the node's grant lists the Community.
+     * Returns the members of a Community. A node is a member only if the Community lists the node
+     * and the node's grant lists the Community.
      */
     public SortedSet<Subject> members(String community) {
         var members = new TreeSet<Subject>();
@@ -363,12 +349,10 @@ public final class View {
         return members;
     }
 
-    /**
-     * Returns whether the node is among the {@link #members} of the Community.
-     */
+    /** Returns whether the node is among the {@link #members} of the Community. */
     public boolean isMember(Subject node, String community) {
         var record = communities.get(community);
-        var grant = grants.believed(node);
+        var grant = grants.trusted(node);
         return record != null
                 && grant != null
                 && record.payload().members().contains(node)
@@ -376,14 +360,15 @@ public final class View {
     }
 
     /**
-     * Returns the backbone peers of a node. Two nodes are backbone peers only if each node's grant lists the other.
+     * Returns the backbone peers of a node. Two nodes are backbone peers only if each node's grant
+     * lists the other.
      */
     public SortedSet<Subject> backbone(Subject node) {
-        var own = grants.believed(node);
+        var own = grants.trusted(node);
         var peers = new TreeSet<Subject>();
         if (own != null) {
             for (var peer : own.payload().backbone()) {
-                var grant = grants.believed(peer);
+                var grant = grants.trusted(peer);
                 if (grant != null && grant.payload().backbone().contains(node)) {
                     peers.add(peer);
                 }
@@ -392,17 +377,13 @@ public final class View {
         return peers;
     }
 
-    /**
-     * Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes.
-     */
+    /** Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes. */
     public Subscriptions subscriptions(Subject self) {
         return Subscriptions.of(self, this);
     }
 
-    /**
-     * Returns the scopes that a node is authorized to read.
-     */
-    public ScopeAcl clearance(Subject node) {
+    /** Returns the scopes that a node is authorized to read. */
+    public ScopeAcl scopeAcl(Subject node) {
         return ScopeAcl.of(node, this);
     }
 
@@ -412,7 +393,7 @@ public final class View {
     public ViewChange since(View before) {
         return new ViewChange(
                 grants.changedSince(before.grants),
-                sightings.changedSince(before.sightings),
+                endpoints.changedSince(before.endpoints),
                 SortedMapDiff.differing(before.communities, communities));
     }
 
@@ -423,7 +404,7 @@ public final class View {
                 && Objects.equals(settings, that.settings)
                 && grants().equals(that.grants())
                 && communities.equals(that.communities)
-                && sightings.equals(that.sightings)
+                && endpoints.equals(that.endpoints)
                 && epoch() == that.epoch();
     }
 

@@ -7,9 +7,13 @@ import java.util.SortedSet;
 
 /**
  * The differences between two views, excluding settings and trust.
+ *
  * @param changedGrants the nodes whose grant was added, removed or modified
- * @param changedEndpoints the nodes whose endpoint, observed address, NAT mapping or active connectors changed
+ * @param changedEndpoints the nodes whose endpoint, observed address, NAT mapping or active
+ *     connectors changed
  * @param communities the names of the Communities that were added, removed or modified
  */
 public record ViewChange(
-        SortedSet<Subject> granted, SortedSet<Subject> sighted, SortedSet<String> communities) {}
+        SortedSet<Subject> changedGrants,
+        SortedSet<Subject> changedEndpoints,
+        SortedSet<String> communities) {}

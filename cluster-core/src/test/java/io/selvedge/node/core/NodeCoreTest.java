@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the effects that each input produces on node 1, while the membership of its Community changes.
+ * Tests the effects that each input produces on node 1, while the membership of its Community
+ * changes.
  */
 class NodeCoreTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -51,120 +52,118 @@ class NodeCoreTest {
     private final View three = view(1, 2, 3);
 
     @Test
-    void whatIsBelievedLeadsToAPlanForTheMachine() {
-        assertThat(core.on(new NodeInput.Believed(pair)))
+    void reconcilesNewPlanWhenViewChanges() {
+        assertThat(core.on(new NodeInput.ViewUpdated(pair)))
                 .contains(
                         new NodeEffect.Reconcile(plan(pair), Pass.CHANGE),
-                        new NodeEffect.Believe(pair));
-        assertThat(core.planned()).isEqualTo(plan(pair));
-        assertThat(core.held()).isNull();
+                        new NodeEffect.UpdateView(pair));
+        assertThat(core.desiredPlan()).isEqualTo(plan(pair));
+        assertThat(core.appliedPlan()).isNull();
     }
 
     @Test
-    void withoutSettingsNothingIsTakenAway() {
-        hold(pair);
+    void keepsPlanWhenFabricSettingsAreMissing() {
+        applyView(pair);
         var nothing = View.of(List.of(), Fabrics.AUTHORITY);
-        assertThat(core.on(new NodeInput.Believed(nothing))).isEmpty();
-        assertThat(core.planned()).isEqualTo(plan(pair));
+        assertThat(core.on(new NodeInput.ViewUpdated(nothing))).isEmpty();
+        assertThat(core.desiredPlan()).isEqualTo(plan(pair));
     }
 
     @Test
-    void whatTheMachineHoldsLeadsToPathsAndAnAddress() {
-        core.on(new NodeInput.Believed(pair));
-        assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
+    void updatesPathsAndBindsAddressWhenPlanIsApplied() {
+        core.on(new NodeInput.ViewUpdated(pair));
+        assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactlyInAnyOrder(
-                        new NodeEffect.KeepPaths(plan(pair)),
+                        new NodeEffect.UpdatePaths(plan(pair)),
                         new NodeEffect.Bind(Fabrics.fabricAddress(1)),
-                        new NodeEffect.Join(pair),
-                        new NodeEffect.LookAfter(INTERVAL));
-        assertThat(core.held()).isEqualTo(plan(pair));
+                        new NodeEffect.JoinCluster(pair),
+                        new NodeEffect.ScheduleResync(INTERVAL));
+        assertThat(core.appliedPlan()).isEqualTo(plan(pair));
     }
 
     @Test
-    void theClusterPlaneHearsOfViewsOnceThereIsAnAddress() {
-        assertThat(core.on(new NodeInput.Believed(pair))).doesNotContain(new NodeEffect.Join(pair));
-        core.on(new NodeInput.MachineHolds(plan(pair)));
-        assertThat(core.on(new NodeInput.Believed(three))).contains(new NodeEffect.Join(three));
+    void joinsAkkaClusterOnlyAfterAddressIsBound() {
+        assertThat(core.on(new NodeInput.ViewUpdated(pair)))
+                .doesNotContain(new NodeEffect.JoinCluster(pair));
+        core.on(new NodeInput.PlanApplied(plan(pair)));
+        assertThat(core.on(new NodeInput.ViewUpdated(three)))
+                .contains(new NodeEffect.JoinCluster(three));
     }
 
     @Test
-    void ofPlansThatComeDuringAPassTheLatestWins() {
-        core.on(new NodeInput.Believed(alone));
-        assertThat(passes(core.on(new NodeInput.Believed(pair)))).isEmpty();
-        assertThat(passes(core.on(new NodeInput.Believed(three)))).isEmpty();
-        assertThat(passes(core.on(new NodeInput.MachineHolds(plan(alone)))))
+    void appliesOnlyLatestPlanQueuedDuringPass() {
+        core.on(new NodeInput.ViewUpdated(alone));
+        assertThat(passes(core.on(new NodeInput.ViewUpdated(pair)))).isEmpty();
+        assertThat(passes(core.on(new NodeInput.ViewUpdated(three)))).isEmpty();
+        assertThat(passes(core.on(new NodeInput.PlanApplied(plan(alone)))))
                 .containsExactly(new NodeEffect.Reconcile(plan(three), Pass.CHANGE));
     }
 
     @Test
-    void whatStandsIsLookedAtEveryIntervalAndADifferenceIsDrift() {
-        hold(pair);
-        assertThat(core.on(new NodeInput.LookDue()))
+    void checksAppliedPlanForDriftEveryInterval() {
+        applyView(pair);
+        assertThat(core.on(new NodeInput.ResyncDue()))
                 .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
-        assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
-                .containsExactly(new NodeEffect.LookAfter(INTERVAL));
+        assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
+                .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
 
     @Test
-    void failuresAreTriedAgainLaterAndLaterUntilOneSucceeds() {
-        core.on(new NodeInput.Believed(pair));
+    void retriesFailedPassWithBackoff() {
+        core.on(new NodeInput.ViewUpdated(pair));
         for (int seconds : new int[] {1, 2, 4, 8, 10, 10}) {
-            assertThat(core.on(new NodeInput.MachineFailed()))
-                    .containsExactly(new NodeEffect.LookAfter(SECOND.multipliedBy(seconds)));
-            assertThat(passes(core.on(new NodeInput.LookDue()))).hasSize(1);
+            assertThat(core.on(new NodeInput.ReconcileFailed()))
+                    .containsExactly(new NodeEffect.ScheduleResync(SECOND.multipliedBy(seconds)));
+            assertThat(passes(core.on(new NodeInput.ResyncDue()))).hasSize(1);
         }
-        core.on(new NodeInput.MachineHolds(plan(pair)));
-        core.on(new NodeInput.LookDue());
-        assertThat(core.on(new NodeInput.MachineFailed()))
-                .containsExactly(new NodeEffect.LookAfter(SECOND));
+        core.on(new NodeInput.PlanApplied(plan(pair)));
+        core.on(new NodeInput.ResyncDue());
+        assertThat(core.on(new NodeInput.ReconcileFailed()))
+                .containsExactly(new NodeEffect.ScheduleResync(SECOND));
     }
 
-    /**
-     * If one IKE daemon fails to start, the tunnels of the other daemon must still be managed.
-     */
+    /** If one IKE daemon fails to start, the tunnels of the other daemon must still be managed. */
     @Test
-    void whatServesIsUsedWhileAPartFails() {
-        core.on(new NodeInput.Believed(pair));
-        assertThat(core.on(new NodeInput.MachineHoldsPart(plan(pair))))
+    void usesPartlyAppliedPlanAndRetries() {
+        core.on(new NodeInput.ViewUpdated(pair));
+        assertThat(core.on(new NodeInput.PlanPartlyApplied(plan(pair))))
                 .contains(
-                        new NodeEffect.KeepPaths(plan(pair)),
+                        new NodeEffect.UpdatePaths(plan(pair)),
                         new NodeEffect.Bind(Fabrics.fabricAddress(1)),
-                        new NodeEffect.LookAfter(SECOND));
-        assertThat(core.on(new NodeInput.LookDue()))
+                        new NodeEffect.ScheduleResync(SECOND));
+        assertThat(core.on(new NodeInput.ResyncDue()))
                 .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
-        assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
-                .containsExactly(new NodeEffect.LookAfter(INTERVAL));
+        assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
+                .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
 
-    /**
-     * The failed plan may be partly applied, so a difference was not caused by another program.
-     */
+    /** The failed plan may be partly applied, so a difference was not caused by another program. */
     @Test
-    void afterAnotherPlanFailedADifferenceIsNoDrift() {
-        hold(pair);
-        core.on(new NodeInput.Believed(three));
-        core.on(new NodeInput.MachineFailed());
-        assertThat(passes(core.on(new NodeInput.Believed(pair))))
+    void doesNotReportDriftAfterAnotherPlanFailed() {
+        applyView(pair);
+        core.on(new NodeInput.ViewUpdated(three));
+        core.on(new NodeInput.ReconcileFailed());
+        assertThat(passes(core.on(new NodeInput.ViewUpdated(pair))))
                 .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.CHANGE));
     }
 
     @Test
-    void aDoubtfulMachineIsLookedAtNowOrAfterThePassThatMayHaveMissedIt() {
-        hold(pair);
-        assertThat(passes(core.on(new NodeInput.MachineDoubted()))).hasSize(1);
-        assertThat(core.on(new NodeInput.MachineDoubted()))
-                .containsExactly(new NodeEffect.DoubtPaths());
-        assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
+    void resyncsOnSuspectedDriftNowOrAfterRunningPass() {
+        applyView(pair);
+        assertThat(passes(core.on(new NodeInput.DriftSuspected()))).hasSize(1);
+        assertThat(core.on(new NodeInput.DriftSuspected()))
+                .containsExactly(new NodeEffect.RecheckPaths());
+        assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
                 .containsExactly(new NodeEffect.Reconcile(plan(pair), Pass.DRIFT));
-        assertThat(core.on(new NodeInput.MachineHolds(plan(pair))))
-                .containsExactly(new NodeEffect.LookAfter(INTERVAL));
+        assertThat(core.on(new NodeInput.PlanApplied(plan(pair))))
+                .containsExactly(new NodeEffect.ScheduleResync(INTERVAL));
     }
 
     @Test
-    void recordsThatLeadToNoPlanLeaveTheLastOne() {
+    void keepsLastPlanWhenPlannerThrows() {
         var bug = new IllegalStateException("planted");
         var planner = new IncrementalPlanner(Fabrics.subject(1), Fabrics.DEFAULTS);
-        var fragile =
+        var failingCore =
                 new NodeCore(
                         view -> {
                             if (view.equals(three)) {
@@ -174,45 +173,45 @@ class NodeCoreTest {
                         },
                         INTERVAL,
                         Backoff.between(SECOND, INTERVAL));
-        fragile.on(new NodeInput.Believed(pair));
-        assertThat(fragile.on(new NodeInput.Believed(three)))
-                .contains(new NodeEffect.Unplanned(bug), new NodeEffect.Believe(three));
-        assertThat(fragile.planned()).isEqualTo(plan(pair));
-        assertThat(fragile.on(new NodeInput.Believed(alone)))
-                .contains(new NodeEffect.Unplanned(null));
-        assertThat(fragile.planned()).isEqualTo(plan(alone));
+        failingCore.on(new NodeInput.ViewUpdated(pair));
+        assertThat(failingCore.on(new NodeInput.ViewUpdated(three)))
+                .contains(new NodeEffect.SetPlanningFault(bug), new NodeEffect.UpdateView(three));
+        assertThat(failingCore.desiredPlan()).isEqualTo(plan(pair));
+        assertThat(failingCore.on(new NodeInput.ViewUpdated(alone)))
+                .contains(new NodeEffect.SetPlanningFault(null));
+        assertThat(failingCore.desiredPlan()).isEqualTo(plan(alone));
     }
 
     @Test
-    void aPartThatForgotIsReminded() {
-        assertThat(core.on(new NodeInput.PartStarted())).isEmpty();
-        hold(pair);
-        core.on(seen(plan(pair), PeerPath.State.UP));
-        assertThat(core.on(new NodeInput.PartStarted()))
+    void resendsStateToRestartedComponent() {
+        assertThat(core.on(new NodeInput.ComponentStarted())).isEmpty();
+        applyView(pair);
+        core.on(pathsObserved(plan(pair), PeerPath.State.UP));
+        assertThat(core.on(new NodeInput.ComponentStarted()))
                 .containsExactlyInAnyOrder(
-                        new NodeEffect.KeepPaths(plan(pair)),
+                        new NodeEffect.UpdatePaths(plan(pair)),
                         new NodeEffect.Bind(Fabrics.fabricAddress(1)),
-                        new NodeEffect.Believe(pair),
+                        new NodeEffect.UpdateView(pair),
                         reach(Fabrics.subject(2)));
     }
 
     @Test
-    void whoIsNearIsToldWhenItChanges() {
-        hold(pair);
-        assertThat(core.on(seen(plan(pair), PeerPath.State.UP)))
+    void reportsReachablePeersOnlyOnChange() {
+        applyView(pair);
+        assertThat(core.on(pathsObserved(plan(pair), PeerPath.State.UP)))
                 .contains(reach(Fabrics.subject(2)));
-        assertThat(core.on(seen(plan(pair), PeerPath.State.UP))).isEmpty();
-        assertThat(core.on(seen(plan(pair), PeerPath.State.DOWN))).contains(reach());
+        assertThat(core.on(pathsObserved(plan(pair), PeerPath.State.UP))).isEmpty();
+        assertThat(core.on(pathsObserved(plan(pair), PeerPath.State.DOWN))).contains(reach());
     }
 
     @Test
-    void aConnectorSaysFromWhereItsPeersCome() {
+    void connectorPublishesObservedPeerEndpoints() {
         var connector = core(0);
         var plan = Fabrics.plan(0, pair);
-        connector.on(new NodeInput.Believed(pair));
+        connector.on(new NodeInput.ViewUpdated(pair));
         var peer = Objects.requireNonNull(plan.peers().get(Fabrics.subject(1)));
         var from = IpAddress.parse("203.0.113.7");
-        var association =
+        var sa =
                 new IkeSa(
                         1,
                         Objects.requireNonNull(peer.connection()).name(),
@@ -224,10 +223,10 @@ class NodeCoreTest {
                         4500,
                         Duration.ZERO,
                         List.of());
-        var observed = new ObservedPaths(List.of(association), List.of(), new TreeSet<>());
-        assertThat(connector.on(new NodeInput.PathsSeen(plan, observed, new TreeMap<>())))
+        var observed = new ObservedPaths(List.of(sa), List.of(), new TreeSet<>());
+        assertThat(connector.on(new NodeInput.PathsObserved(plan, observed, new TreeMap<>())))
                 .containsExactly(
-                        new NodeEffect.Sight(
+                        new NodeEffect.SetObservedEndpoints(
                                 new TreeMap<>(
                                         Map.of(
                                                 Fabrics.subject(1),
@@ -235,33 +234,33 @@ class NodeCoreTest {
     }
 
     @Test
-    void changesAreReported() {
-        assertThat(notes(core.on(new NodeInput.Believed(pair))))
+    void reportsPlanAndTunnelChanges() {
+        assertThat(reports(core.on(new NodeInput.ViewUpdated(pair))))
                 .hasAtLeastOneElementOfType(Report.PlanChanged.class);
-        assertThat(notes(core.on(new NodeInput.Believed(pair)))).isEmpty();
-        core.on(new NodeInput.RelaysProven(Map.of(Fabrics.subject(2), 0L)));
-        assertThat(notes(core.on(seen(plan(pair), PeerPath.State.UP))))
+        assertThat(reports(core.on(new NodeInput.ViewUpdated(pair)))).isEmpty();
+        core.on(new NodeInput.RelaysVerified(Map.of(Fabrics.subject(2), 0L)));
+        assertThat(reports(core.on(pathsObserved(plan(pair), PeerPath.State.UP))))
                 .hasOnlyElementsOfType(Report.Tunnel.class)
                 .hasSize(1);
     }
 
     @Test
-    void allThatTheAuthorityPublishedIsSaidAgain() {
+    void republishesLatestAuthorityRecords() {
         assertThat(core.on(new NodeInput.PublishDue())).isEmpty();
         var old = record("a", 1);
         var other = record("b", 1);
         var latest = record("a", 2);
-        for (var news : List.of(old, other, latest)) {
-            assertThat(core.on(new NodeInput.Published(List.of(news))))
-                    .containsExactly(new NodeEffect.Publish(List.of(news)));
+        for (var update : List.of(old, other, latest)) {
+            assertThat(core.on(new NodeInput.RecordsPublished(List.of(update))))
+                    .containsExactly(new NodeEffect.Publish(List.of(update)));
         }
         assertThat(core.on(new NodeInput.PublishDue()))
                 .containsExactly(new NodeEffect.Publish(List.of(latest, other)));
     }
 
-    private void hold(View view) {
-        core.on(new NodeInput.Believed(view));
-        core.on(new NodeInput.MachineHolds(plan(view)));
+    private void applyView(View view) {
+        core.on(new NodeInput.ViewUpdated(view));
+        core.on(new NodeInput.PlanApplied(plan(view)));
     }
 
     private static NodeCore core(int node) {
@@ -279,31 +278,29 @@ class NodeCoreTest {
         return Fabrics.plan(1, view);
     }
 
-    /**
-     * Returns a path observation that contains only node 2, in the given state.
-     */
-    private static NodeInput seen(Plan plan, PeerPath.State state) {
-        var way = state == PeerPath.State.UP ? PeerPath.Way.RELAY : PeerPath.Way.NONE;
+    /** Returns a path observation that contains only node 2, in the given state. */
+    private static NodeInput pathsObserved(Plan plan, PeerPath.State state) {
+        var type = state == PeerPath.State.UP ? PeerPath.PathType.RELAY : PeerPath.PathType.NONE;
         var path =
-                new PeerPath("node2", state, way, List.of(), List.of(), 0, PeerPath.Course.PLAIN);
-        return new NodeInput.PathsSeen(
+                new PeerPath("node2", state, type, List.of(), List.of(), 0, PeerPath.Details.NONE);
+        return new NodeInput.PathsObserved(
                 plan,
                 new ObservedPaths(List.of(), List.of(), new TreeSet<>()),
                 new TreeMap<>(Map.of("node2", path)));
     }
 
     private static NodeEffect reach(Subject... peers) {
-        return new NodeEffect.Reach(new TreeSet<>(List.of(peers)));
+        return new NodeEffect.SetReachablePeers(new TreeSet<>(List.of(peers)));
     }
 
     private static Stream<NodeEffect> passes(List<NodeEffect> effects) {
         return effects.stream().filter(NodeEffect.Reconcile.class::isInstance);
     }
 
-    private static List<Report> notes(List<NodeEffect> effects) {
+    private static List<Report> reports(List<NodeEffect> effects) {
         return effects.stream()
-                .filter(NodeEffect.Note.class::isInstance)
-                .flatMap(effect -> ((NodeEffect.Note) effect).reports().stream())
+                .filter(NodeEffect.EnqueueReports.class::isInstance)
+                .flatMap(effect -> ((NodeEffect.EnqueueReports) effect).reports().stream())
                 .toList();
     }
 

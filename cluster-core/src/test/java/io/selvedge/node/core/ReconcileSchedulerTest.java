@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class ReconcileSchedulerTest {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
     private final List<NodeEffect> effects = new ArrayList<>();
-    private final ReconcileScheduler watch =
+    private final ReconcileScheduler scheduler =
             new ReconcileScheduler(INTERVAL, Backoff.between(INTERVAL, INTERVAL), effects::add);
     private final Plan red = plan("red");
     private final Plan blue = plan("blue");
@@ -39,45 +39,45 @@ class ReconcileSchedulerTest {
     }
 
     @BeforeEach
-    void hold() {
-        watch.want(red);
-        watch.holds(red);
+    void applyFirstPlan() {
+        scheduler.setDesired(red);
+        scheduler.onApplied(red);
         effects.clear();
     }
 
     @Test
-    void costNoLookAndPutNoneOff() {
-        watch.want(blue);
+    void reasonChangeNeitherTriggersNorDelaysResync() {
+        scheduler.setDesired(blue);
 
-        assertThat(watch.holds(blue)).isTrue();
-        assertThat(effects).containsExactly(new Reconcile(blue, Pass.REASONS));
+        assertThat(scheduler.onApplied(blue)).isTrue();
+        assertThat(effects).containsExactly(new Reconcile(blue, Pass.REASONS_ONLY));
     }
 
     @Test
-    void swallowNoDoubt() {
-        watch.want(blue);
-        watch.look();
-        watch.want(red);
-        watch.holds(blue);
+    void reasonChangeKeepsPendingDriftCheck() {
+        scheduler.setDesired(blue);
+        scheduler.resync();
+        scheduler.setDesired(red);
+        scheduler.onApplied(blue);
 
         assertThat(effects).endsWith(new Reconcile(red, Pass.DRIFT));
     }
 
     @Test
-    void leaveTheNextLookDueWhenTheyComeDuringOne() {
-        watch.look();
-        watch.want(blue);
-        watch.holds(red);
-        watch.holds(blue);
+    void reasonChangeDuringResyncKeepsNextResync() {
+        scheduler.resync();
+        scheduler.setDesired(blue);
+        scheduler.onApplied(red);
+        scheduler.onApplied(blue);
 
-        assertThat(effects).containsOnlyOnce(new NodeEffect.LookAfter(INTERVAL));
+        assertThat(effects).containsOnlyOnce(new NodeEffect.ScheduleResync(INTERVAL));
     }
 
     @Test
-    void areNotTakenOnTrustAfterAFailure() {
-        watch.look();
-        watch.holdsPart(red);
-        watch.want(blue);
+    void reasonChangeAfterFailureRunsFullPass() {
+        scheduler.resync();
+        scheduler.onPartlyApplied(red);
+        scheduler.setDesired(blue);
 
         assertThat(effects).endsWith(new Reconcile(blue, Pass.CHANGE));
     }

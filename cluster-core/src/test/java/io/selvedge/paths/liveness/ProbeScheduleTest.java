@@ -21,63 +21,75 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that only one end probes an idle tunnel. The other end sends no probes until it suspects a failure.
+ * Tests that only one end probes an idle tunnel. The other end sends no probes until it suspects a
+ * failure.
  */
 class ProbeScheduleTest {
     private static final IpAddress FIRST = Fabrics.fabricAddress(1);
     private static final IpAddress SECOND = Fabrics.fabricAddress(2);
 
-    /**
-     * The interval between two probes of the other end, in milliseconds.
-     */
-    private static final long PAUSE = 2_250;
+    /** The interval between two probes of the other end, in milliseconds. */
+    private static final long INTERVAL = 2_250;
 
-    private final ProbeSchedule asking = new ProbeSchedule();
+    private final ProbeSchedule schedule = new ProbeSchedule();
 
     @Test
-    void whatIsNotProvenIsAskedByBothEnds() {
+    void bothEndsProbeUnverifiedTunnel() {
         assertThat(step(1, Set.of(), 0, 0, 0)).containsExactly(SECOND);
         assertThat(new ProbeSchedule().step(plan(2), tunnel(2, 0, 0), Set.of(), 0))
                 .containsExactly(FIRST);
     }
 
     @Test
-    void theEndThatInitiatedAsksOn() {
+    void initiatorKeepsProbingHealthyTunnel() {
         for (int i = 0; i < 100; i++) {
-            assertThat(step(1, Set.of("node2"), i, i, i * PAUSE)).containsExactly(SECOND);
+            assertThat(step(1, Set.of("node2"), i, i, i * INTERVAL)).containsExactly(SECOND);
         }
     }
 
     @Test
-    void theOtherAsksOnlyWhenItHearsNoProbe() {
+    void responderProbesWhenNoProbesArrive() {
         for (int i = 0; i < 100; i++) {
-            assertThat(step(2, Set.of("node1"), i, i, i * PAUSE)).isEmpty();
+            assertThat(step(2, Set.of("node1"), i, i, i * INTERVAL)).isEmpty();
         }
-        long last = 99 * PAUSE;
-        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeSchedule.STILL_MILLIS - 1))
+        long last = 99 * INTERVAL;
+        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeSchedule.IDLE_MILLIS - 1))
                 .isEmpty();
-        long still = last + ProbeSchedule.STILL_MILLIS;
-        assertThat(step(2, Set.of("node1"), 99, 99, still)).containsExactly(FIRST);
-        assertThat(step(2, Set.of("node1"), 150, 150, still + ProbeSchedule.ASKS_MILLIS - 1))
+        long idleAt = last + ProbeSchedule.IDLE_MILLIS;
+        assertThat(step(2, Set.of("node1"), 99, 99, idleAt)).containsExactly(FIRST);
+        assertThat(
+                        step(
+                                2,
+                                Set.of("node1"),
+                                150,
+                                150,
+                                idleAt + ProbeSchedule.SUSPECT_PROBING_MILLIS - 1))
                 .containsExactly(FIRST);
-        assertThat(step(2, Set.of("node1"), 151, 151, still + ProbeSchedule.ASKS_MILLIS)).isEmpty();
+        assertThat(
+                        step(
+                                2,
+                                Set.of("node1"),
+                                151,
+                                151,
+                                idleAt + ProbeSchedule.SUSPECT_PROBING_MILLIS))
+                .isEmpty();
     }
 
     @Test
-    void orWhenNothingComesBackForWhatPodsSend() {
+    void responderProbesWhenPodTrafficIsUnanswered() {
         assertThat(step(2, Set.of("node1"), 5, 5, 0)).isEmpty();
-        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED - 1, 500)).isEmpty();
-        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED, 1_000))
+        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED_THRESHOLD - 1, 500))
+                .isEmpty();
+        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeSchedule.UNANSWERED_THRESHOLD, 1_000))
                 .containsExactly(FIRST);
     }
 
-    private SortedSet<IpAddress> step(int self, Set<String> carrying, long in, long out, long now) {
-        return asking.step(plan(self), tunnel(self, in, out), carrying, now);
+    private SortedSet<IpAddress> step(
+            int self, Set<String> healthyPeers, long in, long out, long now) {
+        return schedule.step(plan(self), tunnel(self, in, out), healthyPeers, now);
     }
 
-    /**
-     * Returns the plan of a node. Node 1 is behind NAT, so it is the initiator.
-     */
+    /** Returns the plan of a node. Node 1 is behind NAT, so it is the initiator. */
     private static Plan plan(int self) {
         return Fabrics.plan(
                 self,
@@ -92,7 +104,7 @@ class ProbeScheduleTest {
     private static ObservedPaths tunnel(int self, long in, long out) {
         var peer = Objects.requireNonNull(plan(self).peers().get(Fabrics.subject(3 - self)));
         var connection = Objects.requireNonNull(peer.connection());
-        var association =
+        var sa =
                 new IkeSa(
                         7,
                         connection.name(),
@@ -112,6 +124,6 @@ class ProbeScheduleTest {
                                         "c2",
                                         in,
                                         out)));
-        return new ObservedPaths(List.of(), List.of(association), new TreeSet<>());
+        return new ObservedPaths(List.of(), List.of(sa), new TreeSet<>());
     }
 }

@@ -9,10 +9,10 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.liveness.ConnectorWatch;
+import io.selvedge.paths.liveness.ConnectorMonitor;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.sa.ConnectorHandover;
-import io.selvedge.plan.Connectors;
+import io.selvedge.plan.ConnectorSelection;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -53,54 +53,54 @@ class ConnectorFailoverTest {
         return Fabrics.withConnector(SECOND, Fabrics.of(shapes, Map.of()));
     }
 
-    private PlayedEdge settled() {
-        var edge = new PlayedEdge(Fabrics.plan(1, Fabrics.view(fabric(1))));
+    private FakeEdge settled() {
+        var edge = new FakeEdge(Fabrics.plan(1, Fabrics.view(fabric(1))));
         run(edge, 10_000, ALL, ALL);
-        assertThat(edge.takes()).isEqualTo(edge.best());
+        assertThat(edge.activeConnector()).isEqualTo(edge.preferred());
         var _ = edge.done();
         return edge;
     }
 
-    private void run(
-            PlayedEdge edge, long millis, Predicate<String> up, Predicate<String> answers) {
-        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+    private void run(FakeEdge edge, long millis, Predicate<String> up, Predicate<String> answers) {
+        for (long end = now + millis; now < end; now += FakeEdge.STEP) {
             edge.step(now, up, answers);
         }
     }
 
     @Test
-    void n7_whileAllAnswerNothingIsDone() {
+    void takesNoActionWhileAllConnectorsRespond() {
         var edge = settled();
         run(edge, 600_000, ALL, ALL);
         assertThat(edge.done()).isEmpty();
-        assertThat(edge.said())
+        assertThat(edge.published())
                 .containsExactly(
                         new ActiveConnectors(
-                                Connectors.preferred(
+                                ConnectorSelection.preferred(
                                         subject(1), List.of(subject(0), subject(SECOND)))));
     }
 
     @Test
-    void n7_aSilentConnectorIsLeftWithoutAnyExchange() {
+    void leavesUnresponsiveConnectorWithoutNewHandshake() {
         var edge = settled();
-        Predicate<String> other = Predicate.not(edge.best()::equals);
-        run(edge, (ConnectorWatch.MISSES + 1) * PlayedEdge.STEP, other, other);
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
+        run(edge, (ConnectorMonitor.MISS_THRESHOLD + 1) * FakeEdge.STEP, other, other);
 
         assertThat(edge.done()).singleElement().isInstanceOf(PathAction.Terminate.class);
-        assertThat(edge.takes()).isNotIn(edge.best(), "none");
-        assertThat(edge.said())
+        assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
+        assertThat(edge.published())
                 .singleElement()
-                .matches(said -> said instanceof ActiveConnectors(var held) && held.size() == 1);
+                .matches(record ->
+                        record instanceof ActiveConnectors(var active) && active.size() == 1);
     }
 
     @Test
-    void n7_aConnectorThatForwardsNothingIsLeftUntilItDoesAgain() {
+    void avoidsBlackholingConnectorUntilItRecovers() {
         var edge = settled();
-        Predicate<String> other = Predicate.not(edge.best()::equals);
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
         forward(edge, 10_000, ALL);
 
         forward(edge, 2_500, other);
-        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+        assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
 
         var count = new AtomicInteger();
         forward(edge, 600_000, other.and(_ -> count.incrementAndGet() % 3 != 0));
@@ -111,13 +111,13 @@ class ConnectorFailoverTest {
                 .hasSize(1);
 
         forward(edge, 6_000, ALL);
-        assertThat(edge.takes()).isEqualTo(edge.best());
+        assertThat(edge.activeConnector()).isEqualTo(edge.preferred());
     }
 
     @Test
-    void n7_aConnectorThatReturnsAndForwardsNothingIsNotTakenBack() {
+    void doesNotFailBackToRestartedConnectorThatBlackholes() {
         var edge = settled();
-        Predicate<String> other = Predicate.not(edge.best()::equals);
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
         run(edge, 1_000, other, other);
 
         forward(edge, 60_000, other);
@@ -128,31 +128,31 @@ class ConnectorFailoverTest {
     }
 
     @Test
-    void n7_aFirewallOfTheEdgeCondemnsNobody() {
+    void doesNotFailOverWhenEdgeFirewallDropsProbes() {
         var edge = settled();
         forward(edge, 10_000, ALL);
         forward(edge, 60_000, _ -> false);
-        edge.probePods(now, edge.best()::equals);
+        edge.probePods(now, edge.preferred()::equals);
         run(edge, 2_000, ALL, ALL);
 
         assertThat(edge.done()).isEmpty();
     }
 
     @Test
-    void n7_aConnectorThatForwardsNothingIsBetterThanNone() {
+    void usesBlackholingConnectorWhenNoOtherIsUp() {
         var edge = settled();
-        forward(edge, 20_000, Predicate.not(edge.best()::equals));
-        assertThat(edge.takes()).isNotEqualTo(edge.best());
+        forward(edge, 20_000, Predicate.not(edge.preferred()::equals));
+        assertThat(edge.activeConnector()).isNotEqualTo(edge.preferred());
 
-        run(edge, 10_000, edge.best()::equals, edge.best()::equals);
+        run(edge, 10_000, edge.preferred()::equals, edge.preferred()::equals);
 
-        assertThat(edge.takes()).isEqualTo(edge.best());
+        assertThat(edge.activeConnector()).isEqualTo(edge.preferred());
     }
 
     @Test
-    void n7_aConnectorThatForwardsNowAndThenIsNotTakenBack() {
+    void doesNotFailBackToConnectorThatRarelyForwards() {
         var edge = settled();
-        Predicate<String> other = Predicate.not(edge.best()::equals);
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
         forward(edge, 20_000, other);
 
         forward(edge, 120_000, other.or(_ -> random.nextInt(10) == 0));
@@ -161,24 +161,24 @@ class ConnectorFailoverTest {
     }
 
     @Test
-    void n7_aConnectorThatForwardsNoMoreSpeaksAgainstNoOther() {
+    void failsBackWhenNoConnectorForwards() {
         var edge = settled();
-        forward(edge, 20_000, Predicate.not(edge.best()::equals));
+        forward(edge, 20_000, Predicate.not(edge.preferred()::equals));
 
         forward(edge, 20_000, _ -> false);
 
-        assertThat(edge.takes()).isEqualTo(edge.best());
+        assertThat(edge.activeConnector()).isEqualTo(edge.preferred());
     }
 
-    private void forward(PlayedEdge edge, long millis, Predicate<String> forwards) {
-        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+    private void forward(FakeEdge edge, long millis, Predicate<String> forwards) {
+        for (long end = now + millis; now < end; now += FakeEdge.STEP) {
             edge.probePods(now, forwards);
             edge.step(now, ALL, ALL);
         }
     }
 
     @Test
-    void n7_anUplinkThatIsCutOrLosesMuchCondemnsNobody() {
+    void doesNotFailOverWhenUplinkIsDownOrLossy() {
         var edge = settled();
         run(edge, 15_000, _ -> false, _ -> false);
         run(edge, 120_000, ALL, _ -> random.nextInt(100) >= 20);
@@ -187,7 +187,7 @@ class ConnectorFailoverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {10, 25, 45, 70})
-    void n7_anUplinkThatBeginsToLoseHardlyEverCondemnsAnybody(int percent) {
+    void rarelyFailsOverWhenUplinkBecomesLossy(int percent) {
         var mistaken =
                 IntStream.range(0, 500)
                         .filter(_ -> {
@@ -199,162 +199,176 @@ class ConnectorFailoverTest {
     }
 
     @Test
-    void n7_aConnectorThatLosesMuchIsLeftThoughTheOtherHasJustStalled() {
+    void leavesLossyConnectorAfterOtherStalledBriefly() {
         var edge = settled();
-        run(edge, (ConnectorWatch.MISSES - 2) * PlayedEdge.STEP, ALL, edge.best()::equals);
+        run(
+                edge,
+                (ConnectorMonitor.MISS_THRESHOLD - 2) * FakeEdge.STEP,
+                ALL,
+                edge.preferred()::equals);
         var count = new AtomicInteger();
         run(
                 edge,
                 5_000,
                 ALL,
-                name -> !name.equals(edge.best()) || count.incrementAndGet() % 2 == 0);
-        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+                name -> !name.equals(edge.preferred()) || count.incrementAndGet() % 2 == 0);
+        assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
     }
 
     @Test
-    void n7_aConnectorThatReturnsIsNoWitnessOfWhatWasLostBefore() {
+    void ignoresLossesFromBeforeOtherConnectorReturned() {
         var stayed = Fabrics.underlay(0);
         var returned = Fabrics.underlay(SECOND);
-        var watch = new ConnectorWatch();
-        watch.watch(Set.of(stayed));
-        watch.answered(stayed, 0);
-        IntStream.range(0, 15).forEach(at -> watch.missed(stayed, at));
+        var monitor = new ConnectorMonitor();
+        monitor.setConnectors(Set.of(stayed));
+        monitor.answered(stayed, 0);
+        IntStream.range(0, 15).forEach(at -> monitor.missed(stayed, at));
 
-        watch.watch(Set.of(stayed, returned));
-        watch.answered(returned, 60_000);
+        monitor.setConnectors(Set.of(stayed, returned));
+        monitor.answered(returned, 60_000);
 
-        assertThat(watch.fault(stayed)).isNull();
+        assertThat(monitor.fault(stayed)).isNull();
     }
 
     @Test
-    void n7_whoIsNotBackAfterACutOfTheUplinkIsLeftSoon() {
+    void leavesConnectorThatStaysDownAfterUplinkOutage() {
         var edge = settled();
         run(edge, 15_000, _ -> false, _ -> false);
-        Predicate<String> other = Predicate.not(edge.best()::equals);
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
         run(edge, 1_700, other, other);
-        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+        assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
     }
 
     @Test
-    void n7_answersThatAReturningConnectorGivesAtOnceCondemnNoOther() {
-        var sound = Fabrics.underlay(0);
+    void burstOfDelayedRepliesDoesNotFaultOtherConnector() {
+        var healthy = Fabrics.underlay(0);
         var slow = Fabrics.underlay(SECOND);
-        var watch = new ConnectorWatch();
-        watch.watch(Set.of(sound, slow));
-        watch.answered(sound, 0);
+        var monitor = new ConnectorMonitor();
+        monitor.setConnectors(Set.of(healthy, slow));
+        monitor.answered(healthy, 0);
 
-        IntStream.rangeClosed(0, ConnectorWatch.MISSES)
-                .forEach(late -> watch.answered(slow, 40 + late));
+        IntStream.rangeClosed(0, ConnectorMonitor.MISS_THRESHOLD)
+                .forEach(late -> monitor.answered(slow, 40 + late));
 
-        assertThat(watch.fault(sound)).isNull();
+        assertThat(monitor.fault(healthy)).isNull();
     }
 
     @Test
-    void n7_aConnectorThatAloneLosesMuchIsLeftAndNotReturnedTo() {
+    void leavesLossyConnectorAndDoesNotFailBack() {
         var edge = settled();
         var count = new AtomicInteger();
         Predicate<String> answers =
-                name -> !name.equals(edge.best()) || count.incrementAndGet() % 2 == 0;
+                name -> !name.equals(edge.preferred()) || count.incrementAndGet() % 2 == 0;
         run(edge, 8_000, ALL, answers);
         assertThat(edge.done()).first().matches(action -> action.cause().contains("loses probes"));
 
         run(edge, 120_000, ALL, answers);
         assertThat(edge.done()).isEmpty();
-        assertThat(edge.takes()).isNotIn(edge.best(), "none");
+        assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
     }
 
     @Test
-    void n7_aConnectorThatFallsAgainAtOnceIsWaitedForLonger() {
+    void delaysFailbackToFlappingConnector() {
         var edge = settled();
-        Predicate<String> other = Predicate.not(edge.best()::equals);
-        var returns = new ArrayList<Long>();
+        Predicate<String> other = Predicate.not(edge.preferred()::equals);
+        var failbackDelays = new ArrayList<Long>();
         for (int i = 0; i < 4; i++) {
             run(edge, 2_000, other, other);
             long from = now;
-            while (!edge.takes().equals(edge.best()) && now - from < 600_000) {
+            while (!edge.activeConnector().equals(edge.preferred()) && now - from < 600_000) {
                 run(edge, 1, ALL, ALL);
             }
-            returns.add(now - from);
+            failbackDelays.add(now - from);
         }
-        assertThat(returns).isSorted();
-        assertThat(returns.getLast())
-                .isBetween(8 * Failover.PROOF_MILLIS, 20 * Failover.PROOF_MILLIS);
+        assertThat(failbackDelays).isSorted();
+        assertThat(failbackDelays.getLast())
+                .isBetween(
+                        8 * ConnectorFailover.PROBATION_MILLIS,
+                        20 * ConnectorFailover.PROBATION_MILLIS);
     }
 
     @Test
-    void n7_aThousandEdgesLeaveAtOnceAndReturnAHundredInASecond() {
+    void failsOverThousandEdgesAtOnceAndStaggersFailback() {
         var edges =
                 IntStream.range(256, 1_256)
                         .mapToObj(number ->
-                                new PlayedEdge(Fabrics.plan(number, Fabrics.view(fabric(number)))))
+                                new FakeEdge(Fabrics.plan(number, Fabrics.view(fabric(number)))))
                         .toList();
         Predicate<String> second = name -> name.equals("node" + SECOND);
-        all(edges, 30_000, ALL);
-        assertThat(edges).filteredOn(edge -> second.test(edge.takes())).hasSizeBetween(450, 550);
-        edges.forEach(PlayedEdge::done);
+        runAll(edges, 30_000, ALL);
+        assertThat(edges)
+                .filteredOn(edge -> second.test(edge.activeConnector()))
+                .hasSizeBetween(450, 550);
+        edges.forEach(FakeEdge::done);
 
-        all(edges, 1_000, second);
-        assertThat(edges).allMatch(edge -> second.test(edge.takes()));
+        runAll(edges, 1_000, second);
+        assertThat(edges).allMatch(edge -> second.test(edge.activeConnector()));
         assertThat(edges.stream().flatMap(edge -> edge.done().stream()))
                 .as("actions that involve the remaining connector")
                 .allMatch(action -> !second.test(action.peer()));
 
         for (int i = 0; i < 25; i++) {
-            all(edges, 12 * PlayedEdge.STEP, ALL);
+            runAll(edges, 12 * FakeEdge.STEP, ALL);
             assertThat(
                             edges.stream()
                                     .flatMap(edge -> edge.done().stream())
                                     .filter(PathAction.Widen.class::isInstance))
                     .hasSizeLessThanOrEqualTo(100);
         }
-        assertThat(edges).allMatch(edge -> edge.takes().equals(edge.best()));
+        assertThat(edges).allMatch(edge -> edge.activeConnector().equals(edge.preferred()));
     }
 
-    private void all(List<PlayedEdge> edges, long millis, Predicate<String> up) {
-        for (long end = now + millis; now < end; now += PlayedEdge.STEP) {
+    private void runAll(List<FakeEdge> edges, long millis, Predicate<String> up) {
+        for (long end = now + millis; now < end; now += FakeEdge.STEP) {
             edges.forEach(edge -> edge.step(now, up, up));
         }
     }
 
     @Test
-    void n7_aConnectorPassesOnWhatIsForAnEdgeThatHasLeftIt() {
+    void connectorForwardsTrafficOfEdgeThatFailedOver() {
         var records = new ArrayList<>(fabric(1));
-        var held = Fabrics.plan(0, Fabrics.view(records));
-        records.add(Fabrics.word(1, new ActiveConnectors(List.of(subject(SECOND)))));
-        var left = Fabrics.plan(0, Fabrics.view(records));
-        LongFunction<ObservedPaths> seen = packets -> seen(held, fromEdge(held, 1, packets, true));
+        var active = Fabrics.plan(0, Fabrics.view(records));
+        records.add(Fabrics.selfRecord(1, new ActiveConnectors(List.of(subject(SECOND)))));
+        var failedOver = Fabrics.plan(0, Fabrics.view(records));
+        LongFunction<ObservedPaths> observe =
+                packets -> observe(active, fromEdge(active, 1, packets, true));
 
         var logic = new PathLogic(new ProbeLog());
 
-        logic.step(held, seen.apply(1), 0);
-        assertThat(logic.step(left, seen.apply(2), 3_000).actions())
+        logic.step(active, observe.apply(1), 0);
+        assertThat(logic.step(failedOver, observe.apply(2), 3_000).actions())
                 .as("the record may be older than the tunnel")
                 .noneMatch(PathAction.Terminate.class::isInstance);
-        logic.step(held, seen.apply(3), ConnectorHandover.YOUNG_MILLIS);
-        assertThat(logic.step(left, seen.apply(4), ConnectorHandover.YOUNG_MILLIS + 1).actions())
+        logic.step(active, observe.apply(3), ConnectorHandover.RECORD_DELAY_MILLIS);
+        assertThat(
+                        logic.step(
+                                        failedOver,
+                                        observe.apply(4),
+                                        ConnectorHandover.RECORD_DELAY_MILLIS + 1)
+                                .actions())
                 .anyMatch(PathAction.Terminate.class::isInstance);
 
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
-        assertThat(logic.step(left, nothing, 20_000).routes().keySet())
+        assertThat(logic.step(failedOver, nothing, 20_000).routes().keySet())
                 .anyMatch(route -> route.startsWith("path " + Fabrics.pods(1)));
-        assertThat(logic.step(held, nothing, 21_000).routes())
+        assertThat(logic.step(active, nothing, 21_000).routes())
                 .as("otherwise two connectors would forward packets in a loop")
                 .isEmpty();
     }
 
     @Test
-    void n7_whatAnEdgeHeldBeforeACutSwallowsNothingOnceItIsBack() {
+    void deletesIdleOldSaAfterEdgeReconnects() {
         var plan = Fabrics.plan(0, Fabrics.view(fabric(1)));
         var logic = new PathLogic(new ProbeLog());
         var clock = new AtomicLong();
-        var back = fromEdge(plan, 2, 1, false);
-        Function<ObservedPaths, List<Long>> ended =
+        var reconnected = fromEdge(plan, 2, 1, false);
+        Function<ObservedPaths, List<Long>> deleted =
                 observed ->
                         logic
                                 .step(
                                         plan,
                                         observed,
-                                        clock.addAndGet(ConnectorHandover.QUIET_MILLIS))
+                                        clock.addAndGet(ConnectorHandover.IDLE_MILLIS))
                                 .actions()
                                 .stream()
                                 .flatMap(action ->
@@ -363,28 +377,27 @@ class ConnectorFailoverTest {
                                                 : Stream.empty())
                                 .toList();
 
-        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true)))).isEmpty();
-        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true))))
+        assertThat(deleted.apply(observe(plan, fromEdge(plan, 1, 5, true)))).isEmpty();
+        assertThat(deleted.apply(observe(plan, fromEdge(plan, 1, 5, true))))
                 .as("the edge's JVM may be restarting")
                 .isEmpty();
-        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back)))
+        assertThat(deleted.apply(observe(plan, fromEdge(plan, 1, 6, true), reconnected)))
                 .as("pod traffic still uses the old IKE SA")
                 .isEmpty();
-        assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back))).containsExactly(1L);
+        assertThat(deleted.apply(observe(plan, fromEdge(plan, 1, 6, true), reconnected)))
+                .containsExactly(1L);
     }
 
-    private static ObservedPaths seen(Plan plan, IkeSa... associations) {
-        return new ObservedPaths(List.of(associations), List.of(), new TreeSet<>()).adoptedBy(plan);
+    private static ObservedPaths observe(Plan plan, IkeSa... sas) {
+        return new ObservedPaths(List.of(sas), List.of(), new TreeSet<>()).matchedTo(plan);
     }
 
-    /**
-     * Returns the connector's IKE SA with edge 1, with or without the transit CHILD_SA.
-     */
-    private static IkeSa fromEdge(Plan plan, long id, long packets, boolean isWide) {
+    /** Returns the connector's IKE SA with edge 1, with or without the transit CHILD_SA. */
+    private static IkeSa fromEdge(Plan plan, long id, long packets, boolean withTransit) {
         var connection =
                 Objects.requireNonNull(
                         Objects.requireNonNull(plan.peers().get(subject(1))).connection());
-        var wide = Objects.requireNonNull(connection.transit());
+        var transit = Objects.requireNonNull(connection.transit());
         var children =
                 List.of(
                         new IkeSa.Child(
@@ -393,10 +406,10 @@ class ConnectorFailoverTest {
                                 connection.remoteSelectors(),
                                 "",
                                 "",
-                                isWide ? 1 : packets,
+                                withTransit ? 1 : packets,
                                 0),
                         new IkeSa.Child(
-                                2 * id + 1, wide.local(), wide.remote(), "", "", packets, 0));
+                                2 * id + 1, transit.local(), transit.remote(), "", "", packets, 0));
         return new IkeSa(
                 id,
                 connection.name(),
@@ -407,6 +420,6 @@ class ConnectorFailoverTest {
                 Fabrics.underlay(1),
                 4500,
                 Duration.ZERO,
-                children.subList(0, isWide ? 2 : 1));
+                children.subList(0, withTransit ? 2 : 1));
     }
 }

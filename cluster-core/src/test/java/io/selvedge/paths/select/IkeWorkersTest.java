@@ -17,8 +17,8 @@ import io.selvedge.plan.IkeWorker;
 import io.selvedge.plan.IpResource.PathRoute;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
-import io.selvedge.plan.OverTcp;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.TcpFallbackPlan;
 import io.selvedge.plan.WorkerBypassPlan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +33,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests two connectors that distribute the tunnels of sixteen edges across their IKE worker daemons.
+ * Tests two connectors that distribute the tunnels of sixteen edges across their IKE worker
+ * daemons.
  */
 class IkeWorkersTest {
     private static final int OTHER_CONNECTOR = 17;
@@ -42,48 +43,50 @@ class IkeWorkersTest {
     private final Plan edge = plan(1, true);
     private final IkeWorker worker = IkeWorker.of(Objects.requireNonNull(edge.ownAddress()));
     private final PathLogic logic = new PathLogic(new ProbeLog());
-    private Plan kept = edge;
+    private Plan currentPlan = edge;
     private long now;
 
     @Test
-    void eachEdgeComesToTheOneWorkerThatHoldsItsConnection() {
+    void eachEdgeConnectsToWorkerThatHasItsConnection() {
         for (int node = 1; node < OTHER_CONNECTOR; node++) {
             var key = connection(connector, node).key();
             assertThat(IkeWorker.ALL)
-                    .filteredOn(each -> each.share(connector).containsKey(key))
+                    .filteredOn(each -> each.resources(connector).containsKey(key))
                     .extracting(IkeWorker::port)
                     .containsExactly(connection(plan(node, true), 0).remotePort());
         }
         assertThat(IkeWorker.ALL)
                 .as("two edge connections and the key")
-                .allMatch(each -> each.share(connector).size() == 3);
+                .allMatch(each -> each.resources(connector).size() == 3);
     }
 
     @Test
-    void theMainDaemonHoldsWhatItWouldWithoutThemAndNobodyElseRunsAny() {
+    void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
         assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
         assertThat(connection(WorkerBypassPlan.of(edge, Set.of(subject(0))), 0))
                 .isEqualTo(connection(plan(1, false), 0));
-        assertThat(worker.share(plan(0, false))).isEmpty();
-        assertThat(worker.share(edge)).isEmpty();
+        assertThat(worker.resources(plan(0, false))).isEmpty();
+        assertThat(worker.resources(edge)).isEmpty();
     }
 
     @Test
-    void routesLeadToTheNewestTunnelThatCanCarryAll() {
+    void routesToNewestTunnelThatCoversTraffic() {
         assertThat(devices(tunnel(60, true))).containsOnly("ipsec0");
-        assertThat(devices(tunnel(60, true), tunnel(0, false).in(worker))).containsOnly("ipsec0");
-        assertThat(devices(tunnel(60, true), tunnel(1, true).in(worker)))
+        assertThat(devices(tunnel(60, true), tunnel(0, false).withWorker(worker)))
+                .containsOnly("ipsec0");
+        assertThat(devices(tunnel(60, true), tunnel(1, true).withWorker(worker)))
                 .containsOnly(worker.device());
-        assertThat(devices(tunnel(1, true), tunnel(60, true).in(worker))).containsOnly("ipsec0");
-        assertThat(devices(tunnel(0, false).in(worker)))
+        assertThat(devices(tunnel(1, true), tunnel(60, true).withWorker(worker)))
+                .containsOnly("ipsec0");
+        assertThat(devices(tunnel(0, false).withWorker(worker)))
                 .as("the routes to the edge's pods and to its fabric address")
                 .containsExactly("ipsec0", worker.device());
     }
 
     @Test
-    void ofTwoDaemonsTunnelsTheOlderIsEndedWhateverTheirNumbers() {
-        var older = tunnel(60, true).in(worker);
-        var both = seen(tunnel(1, true), older);
+    void deletesOlderDuplicateAcrossDaemonsRegardlessOfId() {
+        var older = tunnel(60, true).withWorker(worker);
+        var both = observe(tunnel(1, true), older);
         var _ = logic.step(connector, both, 0);
 
         assertThat(
@@ -96,7 +99,7 @@ class IkeWorkersTest {
     }
 
     @Test
-    void anEdgeWhoseWorkerAloneIsSilentGoesToTheMainDaemonAndReturns() {
+    void edgeUsesMainDaemonWhileOnlyWorkerIsUnresponsive() {
         assertThat(ports(20, _ -> false)).containsExactly(worker.port());
         assertThat(ports(4, port -> port != worker.port()))
                 .as("a connector is starting")
@@ -107,20 +110,21 @@ class IkeWorkersTest {
     }
 
     @Test
-    void anEdgeLeavesTcpForTheMainDaemonToo() {
-        assertThat(ports(20, port -> port == OverTcp.PORT))
-                .containsExactly(worker.port(), OverTcp.PORT);
-        assertThat(ports(20, port -> port != worker.port())).containsExactly(OverTcp.PORT, 500);
+    void edgeSwitchesFromTcpToMainDaemon() {
+        assertThat(ports(20, port -> port == TcpFallbackPlan.PORT))
+                .containsExactly(worker.port(), TcpFallbackPlan.PORT);
+        assertThat(ports(20, port -> port != worker.port()))
+                .containsExactly(TcpFallbackPlan.PORT, 500);
     }
 
     @Test
-    void aNewTunnelThatHearsNothingIsGivenTheTimeOfAConnectorsLook() {
-        var firstEnded = IntStream.range(0, 30).filter(this::isEndedUnanswered).findFirst();
+    void keepsNewTunnelUntilConnectorCanInstallRoutes() {
+        var firstDeleted = IntStream.range(0, 30).filter(this::isDeletedAsStale).findFirst();
 
-        assertThat(firstEnded).hasValue((int) StaleSaDetector.UNROUTED.toSeconds());
+        assertThat(firstDeleted).hasValue((int) StaleSaDetector.WORKER_ROUTE_DELAY.toSeconds());
     }
 
-    private boolean isEndedUnanswered(int second) {
+    private boolean isDeletedAsStale(int second) {
         var connection = connection(edge, 0);
         var child =
                 new IkeSa.Child(
@@ -131,7 +135,7 @@ class IkeWorkersTest {
                         "",
                         0,
                         5L * second);
-        var own =
+        var sa =
                 new IkeSa(
                         1,
                         connection.name(),
@@ -143,25 +147,29 @@ class IkeWorkersTest {
                         worker.port(),
                         Duration.ofSeconds(second),
                         List.of(child));
-        var steps = logic.step(edge, seen(own), second * 1_000L);
-        steps.knocks().forEach(knock -> logic.answered(knock, second * 1_000L));
-        return steps.actions().stream()
+        var decision = logic.step(edge, observe(sa), second * 1_000L);
+        decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
+        return decision.actions().stream()
                 .anyMatch(each -> each.cause().contains("its peer's daemon answers"));
     }
 
     /**
-     * Runs for the given number of seconds without any tunnel, and returns the sequence of remote ports that the edge connects to.
+     * Runs for the given number of seconds without any tunnel, and returns the sequence of remote
+     * ports that the edge connects to.
      */
     private List<Integer> ports(int seconds, IntPredicate answering) {
         var ports = new ArrayList<Integer>();
         for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
-            var steps = logic.step(kept, seen(), now);
-            steps.knocks().stream()
-                    .filter(knock -> answering.test(knock.port()))
-                    .flatMap(knock -> Stream.of(knock, knock))
-                    .forEach(knock -> logic.answered(knock, now));
-            kept = OverTcp.of(WorkerBypassPlan.of(edge, steps.pastWorkers()), steps.blocked());
-            int port = connection(kept, 0).remotePort();
+            var decision = logic.step(currentPlan, observe(), now);
+            decision.ikeProbeTargets().stream()
+                    .filter(probe -> answering.test(probe.port()))
+                    .flatMap(probe -> Stream.of(probe, probe))
+                    .forEach(probe -> logic.onIkeProbeReply(probe, now));
+            currentPlan =
+                    TcpFallbackPlan.of(
+                            WorkerBypassPlan.of(edge, decision.workerBypassed()),
+                            decision.udpBlocked());
+            int port = connection(currentPlan, 0).remotePort();
             if (ports.isEmpty() || ports.getLast() != port) {
                 ports.add(port);
             }
@@ -169,22 +177,20 @@ class IkeWorkersTest {
         return ports;
     }
 
-    private Stream<String> devices(IkeSa... standing) {
-        return logic.step(connector, seen(standing), 0).routes().values().stream()
+    private Stream<String> devices(IkeSa... established) {
+        return logic.step(connector, observe(established), 0).routes().values().stream()
                 .flatMap(each ->
                         each.resource() instanceof PathRoute route
                                 ? Stream.of(route.device())
                                 : Stream.empty());
     }
 
-    private ObservedPaths seen(IkeSa... standing) {
-        return new ObservedPaths(List.of(standing), List.of(), new TreeSet<>())
-                .adoptedBy(connector);
+    private ObservedPaths observe(IkeSa... established) {
+        return new ObservedPaths(List.of(established), List.of(), new TreeSet<>())
+                .matchedTo(connector);
     }
 
-    /**
-     * Returns the connector's end of the edge's tunnel, with the given age in seconds.
-     */
+    /** Returns the connector's end of the edge's tunnel, with the given age in seconds. */
     private IkeSa tunnel(int seconds, boolean withTransit) {
         var connection = connection(connector, 1);
         var children =

@@ -55,12 +55,12 @@ class PathStateMachineTest {
                     HOLD_DOWN DIRECT,    tunnel routed planned relay,    2, 1,     RETAINED
                     """)
     void makesTransition(String history, String flags, long replies, long now, State expected) {
-        var machine = new PathStateMachine();
+        var stateMachine = new PathStateMachine();
         for (var name : words(history)) {
             var state = State.valueOf(name);
-            assertThat(machine.step(inputsLeadingTo(state), 0)).isEqualTo(state);
+            assertThat(stateMachine.step(inputsLeadingTo(state), 0)).isEqualTo(state);
         }
-        assertThat(machine.step(inputs(flags, replies), now)).isEqualTo(expected);
+        assertThat(stateMachine.step(inputs(flags, replies), now)).isEqualTo(expected);
     }
 
     private static Inputs inputsLeadingTo(State state) {

@@ -5,7 +5,7 @@ package io.selvedge.paths.select;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
@@ -27,14 +27,13 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that an IKE SA which the peer has lost is distinguished from a network outage. At first, both have the same symptoms.
+ * Tests that an IKE SA which the peer has lost is distinguished from a network outage. At first,
+ * both have the same symptoms.
  */
 class StaleSaDetectorTest {
-    private static final IkeProbe DOOR = new IkeProbe(IpAddress.parse("10.99.2.2"), 4500);
+    private static final IkeEndpoint ENDPOINT = new IkeEndpoint(IpAddress.parse("10.99.2.2"), 4500);
 
-    /**
-     * The plan of node 1, whose only tunnel is to the connector.
-     */
+    /** The plan of node 1, whose only tunnel is to the connector. */
     private final Plan plan =
             Fabrics.plan(
                     1,
@@ -47,89 +46,89 @@ class StaleSaDetectorTest {
     private long out;
 
     @Test
-    void aTunnelThatAnswersIsLeftAlone() {
+    void keepsResponsiveTunnel() {
         for (int second = 0; second < 60; second++) {
-            logic.answered(DOOR, 0);
-            var steps = second(second);
-            assertThat(steps.actions()).isEmpty();
-            assertThat(steps.knocks()).isEmpty();
+            logic.onIkeProbeReply(ENDPOINT, 0);
+            var decision = second(second);
+            assertThat(decision.actions()).isEmpty();
+            assertThat(decision.ikeProbeTargets()).isEmpty();
         }
     }
 
     @Test
-    void anIdleTunnelIsNotSuspected() {
+    void doesNotSuspectIdleTunnel() {
         for (int second = 0; second < 60; second++) {
-            assertThat(step(0).silent()).isEmpty();
+            assertThat(step(0).unresponsive()).isEmpty();
             now += 1_000;
         }
     }
 
     @Test
-    void whileNothingAnswersTheTunnelStaysHoweverLongItIsSilent() {
+    void keepsUnresponsiveTunnelWhileIkeProbesFail() {
         for (int second = 0; second < 600; second++) {
             assertThat(second(0).actions()).isEmpty();
         }
-        assertThat(step(0).knocks()).containsExactly(DOOR);
-        assertThat(step(0).silent()).containsExactly(Fabrics.fabricAddress(0));
+        assertThat(step(0).ikeProbeTargets()).containsExactly(ENDPOINT);
+        assertThat(step(0).unresponsive()).containsExactly(Fabrics.fabricAddress(0));
     }
 
     @Test
-    void aTunnelThatIsSilentWhileKnocksAreAnsweredIsEndedWithinSeconds() {
+    void deletesUnresponsiveTunnelWhenIkeProbesSucceed() {
         for (int second = 0; second < 20; second++) {
             assertThat(second(0).actions()).isEmpty();
         }
         var actions = new ArrayList<PathAction>();
         for (int second = 0; second < 5; second++) {
-            logic.answered(DOOR, 0);
+            logic.onIkeProbeReply(ENDPOINT, 0);
             actions.addAll(second(0).actions());
         }
         assertThat(actions)
                 .singleElement()
                 .isInstanceOfSatisfying(
                         Terminate.class,
-                        end -> {
-                            assertThat(end.daemon()).isEqualTo(Daemon.RELAY);
-                            assertThat(end.association()).isEqualTo(7);
-                            assertThat(end.cause()).contains("silent");
+                        deletion -> {
+                            assertThat(deletion.daemon()).isEqualTo(Daemon.RELAY);
+                            assertThat(deletion.saId()).isEqualTo(7);
+                            assertThat(deletion.cause()).contains("silent");
                         });
     }
 
     @Test
-    void aPacketThatComesInEndsTheSuspicion() {
+    void inboundPacketClearsSuspicion() {
         for (int second = 0; second < 20; second++) {
             second(0);
         }
-        logic.answered(DOOR, 0);
+        logic.onIkeProbeReply(ENDPOINT, 0);
         second(0);
         for (int second = 0; second < 20; second++) {
-            logic.answered(DOOR, 0);
+            logic.onIkeProbeReply(ENDPOINT, 0);
             assertThat(second(1 + second).actions()).isEmpty();
         }
     }
 
     @Test
-    void whatStaysSilentAfterARenewalIsNotRenewedAgainAndAgain() {
-        int ends = 0;
+    void backsOffWhenRecreatedTunnelStaysUnresponsive() {
+        int deletions = 0;
         for (int second = 0; second < 60; second++) {
-            logic.answered(DOOR, 0);
-            ends += second(0).actions().size();
+            logic.onIkeProbeReply(ENDPOINT, 0);
+            deletions += second(0).actions().size();
         }
-        assertThat(ends).as("after 4, 9, 19 and 39 s").isEqualTo(4);
+        assertThat(deletions).as("after 4, 9, 19 and 39 s").isEqualTo(4);
     }
 
     @Test
-    void whatDoesNotComeToStandIsBegunAnewWhenKnocksAreAnswered() {
-        var ends = new ArrayList<PathAction>();
+    void restartsStuckHandshakeWhenIkeProbesSucceed() {
+        var deletions = new ArrayList<PathAction>();
         for (int second = 0; second < 13; second++) {
-            logic.answered(DOOR, 0);
+            logic.onIkeProbeReply(ENDPOINT, 0);
             now += 1_000;
-            ends.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
+            deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
         }
-        assertThat(ends).singleElement().isInstanceOf(Terminate.class);
+        assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
     }
 
     @Test
-    void whatConnectsIsLeftToItWhileNothingAnswers() {
+    void keepsPendingHandshakeWhileIkeProbesFail() {
         for (int second = 0; second < 60; second++) {
             now += 1_000;
             assertThat(step(tunnel(IkeSa.State.CONNECTING, 0)).actions()).isEmpty();
@@ -137,19 +136,17 @@ class StaleSaDetectorTest {
     }
 
     @Test
-    void initiationsThatFailAgainAndAgainAreAReasonToLook() {
-        int looks = 0;
+    void suspectsDriftWhenInitiationsKeepFailing() {
+        int driftChecks = 0;
         for (int second = 0; second < 60; second++) {
             now += 1_000;
             var observed = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
-            looks += logic.step(plan, observed, now).doubtful() ? 1 : 0;
+            driftChecks += logic.step(plan, observed, now).driftSuspected() ? 1 : 0;
         }
-        assertThat(looks).as("about one check every eight seconds").isBetween(6, 8);
+        assertThat(driftChecks).as("about one check every eight seconds").isBetween(6, 8);
     }
 
-    /**
-     * Advances the time by one second, in which four packets are sent.
-     */
+    /** Advances the time by one second, in which four packets are sent. */
     private PathDecision second(long in) {
         now += 1_000;
         out += 4;
@@ -176,8 +173,8 @@ class StaleSaDetectorTest {
                 state,
                 true,
                 IpAddress.parse("192.168.50.2"),
-                DOOR.address(),
-                DOOR.port(),
+                ENDPOINT.address(),
+                ENDPOINT.port(),
                 Duration.ofSeconds(1),
                 state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
     }

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import static io.selvedge.plan.service.ServedPlant.entry;
-import static io.selvedge.plan.service.ServedPlant.pod;
-import static io.selvedge.plan.service.ServedPlant.till;
-import static io.selvedge.replication.gossip.Statements.node;
+import static io.selvedge.plan.service.ServiceFixture.entry;
+import static io.selvedge.plan.service.ServiceFixture.pod;
+import static io.selvedge.plan.service.ServiceFixture.till;
+import static io.selvedge.replication.gossip.TestRecords.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
@@ -17,7 +17,7 @@ import io.selvedge.model.ServiceSpec.Nearness;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Traits;
 import io.selvedge.plan.service.PeerLink.State;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,24 +27,23 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which service endpoints node 1 selects.
- */
+/** Tests which service endpoints node 1 selects. */
 class EndpointSelectorTest {
-    private static final Traits DRAINING = Traits.PLAIN.in(Condition.DRAINING);
+    private static final Traits DRAINING = Traits.DEFAULT.withCondition(Condition.DRAINING);
 
-    private final ServedPlant plant = new ServedPlant();
+    private final ServiceFixture fixture = new ServiceFixture();
 
     @Test
-    void withoutAWishAllInReachAreAlike() {
-        plant.link(18, State.SOUND, 5);
+    void selectsAllReachableEndpointsByDefault() {
+        fixture.link(18, State.STABLE, 5);
         assertThat(verdicts(till(pod(0), pod(1), pod(3), pod(18))))
                 .isEqualTo("ALL: 0.7 1.7 18.7; 3.7 OUT_OF_REACH");
     }
 
     @Test
-    void theNearestAreLookedForStepByStep() {
-        var pods = new ArrayList<>(Stream.of(1, 2, 16, 17, 18, 0).map(ServedPlant::pod).toList());
+    void selectsNearestTopologyLevelWithEndpoints() {
+        var pods =
+                new ArrayList<>(Stream.of(1, 2, 16, 17, 18, 0).map(ServiceFixture::pod).toList());
         for (var expected :
                 List.of(
                         "NODE: 1.7;",
@@ -58,20 +57,20 @@ class EndpointSelectorTest {
     }
 
     @Test
-    void stepsThatEndBeforeAllAreABoundary() {
+    void selectsNothingBeyondLastTopologyLevel() {
         assertThat(verdicts(nearest(List.of(pod(16), pod(0)), Nearness.NODE, Nearness.SITE)))
                 .isEqualTo("ALL: ; 0.7 NOT_NEAREST, 16.7 NOT_NEAREST");
     }
 
     @Test
-    void noNodePortTakesAPortThatTheNodeNeeds() {
+    void skipsNodePortsThatAreReserved() {
         var till = till(pod(2));
         var ports = new TreeSet<ServiceSpec.Port>();
         for (int port : List.of(500, 4500, 53, 7946, 7947, 7948, 2551, 443)) {
             ports.add(new ServiceSpec.Port("p" + port, "UDP", port, 5353, port));
         }
 
-        assertThat(plant.planner(till.reachedBy(till.clusterIps(), ports)).frontends())
+        assertThat(fixture.planner(till.withFrontend(till.clusterIps(), ports)).frontends())
                 .map(Frontend::entry)
                 .filteredOn(entry -> entry.kind() != Frontend.Kind.CLUSTER_IP)
                 .map(Frontend.Entry::port)
@@ -79,24 +78,27 @@ class EndpointSelectorTest {
     }
 
     @Test
-    void aNameListsTheDeadLastAndTheUnreadyNotAtAll() {
-        plant.link(2, State.DEAD, 0);
+    void dnsListsUnreachableEndpointsLastAndOmitsUnready() {
+        fixture.link(2, State.DOWN, 0);
 
         assertThat(
-                        plant.planner(
+                        fixture.planner(
                                         till(
-                                                pod(1, Traits.PLAIN.in(Condition.UNREADY)),
+                                                pod(
+                                                        1,
+                                                        Traits.DEFAULT.withCondition(
+                                                                Condition.UNREADY)),
                                                 pod(2),
                                                 pod(16)))
-                                .listed(true))
-                .filteredOn(DnsEndpoint::isNamed)
+                                .dnsEndpoints(true))
+                .filteredOn(DnsEndpoint::isPublished)
                 .map(each -> each.candidate().pod().name())
                 .containsExactly("till-16", "till-2");
     }
 
     @Test
-    void hintsCountAsTheKepSays() {
-        plant.link(0, State.SOUND, 5);
+    void appliesTopologyHintsAsSpecifiedByKep() {
+        fixture.link(0, State.STABLE, 5);
         assertThat(
                         verdicts(
                                 till(
@@ -129,48 +131,52 @@ class EndpointSelectorTest {
                                 till(
                                         hinted(2, "", "a"),
                                         hinted(0, "", "z0"),
-                                        pod(16, Traits.PLAIN.in(Condition.UNREADY)))))
+                                        pod(16, Traits.DEFAULT.withCondition(Condition.UNREADY)))))
                 .as("only hints of ready endpoints apply")
                 .startsWith("ZONE_HINTS: 2.7;");
     }
 
     @Test
-    void whatIsDeadShakyOrFarGivesWayToWhatIsFarther() {
+    void skipsNearEndpointThatIsDownFlappingOrSlow() {
         var service = nearest(List.of(pod(2), pod(16)), Nearness.values());
-        plant.link(2, State.FALLEN, 0);
+        fixture.link(2, State.INTERRUPTED, 0);
         assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 DEAD");
-        plant.link(2, State.SHAKY, 0);
+        fixture.link(2, State.FLAPPING, 0);
         assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 SHAKY");
-        plant.link(2, State.SOUND, 1);
+        fixture.link(2, State.STABLE, 1);
         assertThat(verdicts(service)).startsWith("SITE: 2.7;");
-        plant.says(2, new PeerLatencies(new TreeMap<>(Map.of(node(1), 2))));
+        fixture.publish(2, new PeerLatencies(new TreeMap<>(Map.of(node(1), 2))));
         assertThat(verdicts(service))
                 .as("latency reported by the peer also applies")
                 .isEqualTo("ZONE: 16.7; 2.7 FAR");
     }
 
     @Test
-    void theLastOneIsTriedForAMomentAndThenRefused() {
-        plant.link(0, State.FALLEN, 0);
+    void keepsLastEndpointUntilLinkIsDown() {
+        fixture.link(0, State.INTERRUPTED, 0);
         assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: 0.7; ");
-        plant.link(0, State.DEAD, 0);
+        fixture.link(0, State.DOWN, 0);
         assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: ; 0.7 DEAD");
     }
 
     @Test
-    void whatDrainsServesWhileNoOtherDoesAndKeepsItsFlows() {
-        assertThat(verdicts(till(pod(1, DRAINING), pod(2, Traits.PLAIN.in(Condition.UNREADY)))))
+    void usesDrainingEndpointAsLastResortAndKeepsItsFlows() {
+        assertThat(
+                        verdicts(
+                                till(
+                                        pod(1, DRAINING),
+                                        pod(2, Traits.DEFAULT.withCondition(Condition.UNREADY)))))
                 .isEqualTo("ALL: 1.7; 2.7 UNREADY");
-        var frontend = plant.planner(till(pod(1, DRAINING), pod(2))).frontends().getFirst();
+        var frontend = fixture.planner(till(pod(1, DRAINING), pod(2))).frontends().getFirst();
         assertThat(frontend.backends()).hasToString("[10.244.2.7:5353]");
         assertThat(frontend.lingering()).hasToString("[10.244.1.7:5353]");
     }
 
     @Test
-    void aLocalPolicyHoldsForTheClusterIpAndForStrangers() {
+    void localPolicyAppliesToClusterIpAndExternalTraffic() {
         var frontends =
-                plant.planner(
-                                ServedPlant.service(
+                fixture.planner(
+                                ServiceFixture.service(
                                         "till",
                                         5,
                                         List.of(),
@@ -187,15 +193,15 @@ class EndpointSelectorTest {
     }
 
     @Test
-    void aPeersHostIsReachedByItsGatewayAndOthersInClearAtLast() {
+    void prefersPeerHostViaGatewayOverUnencryptedEndpoint() {
         var outside = new Pod(null, "", IpAddress.parse("192.0.2.9"), null);
         var ofPeer = new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), null);
-        assertThat(plant.planner(till(outside, ofPeer)).frontends().getFirst().backends())
+        assertThat(fixture.planner(till(outside, ofPeer)).frontends().getFirst().backends())
                 .hasToString("[10.244.2.1:5353]");
-        assertThat(plant.planner(till(outside)).frontends().getFirst().backends())
+        assertThat(fixture.planner(till(outside)).frontends().getFirst().backends())
                 .hasToString("[192.0.2.9:5353]");
         assertThat(
-                        plant.planner(
+                        fixture.planner(
                                         till(
                                                 new Pod(
                                                         node(1),
@@ -214,46 +220,51 @@ class EndpointSelectorTest {
     }
 
     @Test
-    void neitherAStrangersHostNorTheFabricsOwnAddressesAreEndpoints() {
+    void excludesUnauthorizedHostsAndReservedAddresses() {
         assertThat(verdicts(till(new Pod(node(3), "host", IpAddress.parse("192.168.0.3"), null))))
                 .endsWith("OUT_OF_REACH");
         for (var address :
                 List.of(
-                        Statements.grant(1).fabricAddress(),
+                        TestRecords.grant(1).fabricAddress(),
                         IpAddress.parse("10.96.0.9"),
                         IpAddress.parse("127.0.0.1"))) {
             var service = till(new Pod(node(1), "host", address, null));
             assertThat(verdicts(service)).endsWith("OUT_OF_REACH");
-            assertThat(plant.planner(service).hostPorts()).isEmpty();
+            assertThat(fixture.planner(service).hostPorts()).isEmpty();
         }
     }
 
     @Test
-    void aNodeCorrectsTheApiAboutItsOwnPods() {
-        plant.claims(
+    void nodeClaimsOverrideApiForItsOwnPods() {
+        fixture.claims(
                 2,
                 entry("till-2", "10.244.2.7", Claim.GONE),
                 entry("till-2", "10.244.2.8", Claim.READY));
-        plant.claims(16, entry("till-16", "10.244.16.7", Claim.READY));
-        plant.claims(17, entry("till-17", "10.244.17.7", Claim.UNREADY));
-        assertThat(verdicts(till(pod(2), pod(16, Traits.PLAIN.in(Condition.UNREADY)), pod(17))))
+        fixture.claims(16, entry("till-16", "10.244.16.7", Claim.READY));
+        fixture.claims(17, entry("till-17", "10.244.17.7", Claim.UNREADY));
+        assertThat(
+                        verdicts(
+                                till(
+                                        pod(2),
+                                        pod(16, Traits.DEFAULT.withCondition(Condition.UNREADY)),
+                                        pod(17))))
                 .isEqualTo("ALL: 16.7 2.8; 2.7 GONE, 17.7 UNREADY");
     }
 
     @Test
-    void aPodThatANodeAddsIsHintedAsTheOthers() {
-        plant.claims(1, entry("new", "10.244.1.9", Claim.READY));
+    void addsHintsToPodClaimedByNode() {
+        fixture.claims(1, entry("new", "10.244.1.9", Claim.READY));
         assertThat(verdicts(till(hinted(2, "node2", "a")))).startsWith("NODE_HINTS: 1.9;");
     }
 
     @Test
-    void noNodeAnswersForAServiceThatItsSiteNeverHadOrWithAnothersAddress() {
-        plant.claims(
+    void ignoresClaimFromUnrelatedSiteOrWithForeignAddress() {
+        fixture.claims(
                 16,
                 entry("thief", "10.244.16.9", Claim.READY),
                 entry("till-2", "10.244.2.7", Claim.GONE));
         assertThat(verdicts(till(pod(2)))).isEqualTo("ALL: 2.7; ");
-        plant.claims(
+        fixture.claims(
                 17,
                 entry("moved", "10.244.17.9", Claim.READY),
                 entry("forged", "10.244.2.9", Claim.READY));
@@ -266,22 +277,23 @@ class EndpointSelectorTest {
     private static Pod hinted(int node, String forNode, String forZone) {
         return pod(
                 node,
-                Traits.PLAIN.hinted(
+                Traits.DEFAULT.withHints(
                         forNode.isEmpty() ? List.of() : List.of(forNode), List.of(forZone)));
     }
 
-    private static ServiceSpec nearest(List<Pod> pods, Nearness... steps) {
-        return ServedPlant.service("till", 5, List.of(steps), false, pods);
+    private static ServiceSpec nearest(List<Pod> pods, Nearness... levels) {
+        return ServiceFixture.service("till", 5, List.of(levels), false, pods);
     }
 
     /**
-     * Formats the selection as the rule, the selected endpoints and the rejected endpoints. Each endpoint is shown by the last two octets of its address.
+     * Formats the selection as the rule, the selected endpoints and the rejected endpoints. Each
+     * endpoint is shown by the last two octets of its address.
      */
     private String verdicts(ServiceSpec service) {
-        var choice = plant.planner(service).choices().getFirst().choice();
+        var choice = fixture.planner(service).selections().getFirst().selector();
         var chosen = new StringJoiner(" ");
         var others = new StringJoiner(", ");
-        for (var each : choice.judged()) {
+        for (var each : choice.evaluations()) {
             var address = each.to().toString().replace("10.244.", "");
             var _ =
                     each.verdict() == EndpointSelector.Verdict.CHOSEN

@@ -9,54 +9,53 @@ import io.selvedge.model.Subject;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.liveness.RttEstimator;
 import io.selvedge.plan.service.PeerLink.State;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the hysteresis of link health and of latency classes.
- */
+/** Tests the hysteresis of link health and of latency classes. */
 class FlapDampingTest {
-    private static final Subject PEER = Statements.node(2);
-    private static final IpAddress ADDRESS = Statements.address(2);
+    private static final Subject PEER = TestRecords.node(2);
+    private static final IpAddress ADDRESS = TestRecords.address(2);
 
-    private final FlapDamping links = new FlapDamping();
-    private final RttEstimator distances = new RttEstimator();
+    private final FlapDamping damping = new FlapDamping();
+    private final RttEstimator estimator = new RttEstimator();
     private long now;
 
     @Test
-    void aWayIsLeftAtOnceAndTrustedAgainAfterAWhile() {
-        assertThat(is(Health.UNKNOWN, 0)).as("at startup").isEqualTo(State.SOUND);
-        assertThat(is(Health.CARRIES, 1)).isEqualTo(State.SOUND);
-        assertThat(is(Health.DEAD, 1)).isEqualTo(State.FALLEN);
-        assertThat(is(Health.UNKNOWN, links.due(now) - now))
+    void marksLinkDownImmediatelyAndStableAfterProbation() {
+        assertThat(stateAfter(Health.UNKNOWN, 0)).as("at startup").isEqualTo(State.STABLE);
+        assertThat(stateAfter(Health.HEALTHY, 1)).isEqualTo(State.STABLE);
+        assertThat(stateAfter(Health.DOWN, 1)).isEqualTo(State.INTERRUPTED);
+        assertThat(stateAfter(Health.UNKNOWN, damping.due(now) - now))
                 .as("unknown health is not a recovery")
-                .isEqualTo(State.DEAD);
-        assertThat(is(Health.CARRIES, 1)).isEqualTo(State.SHAKY);
-        assertThat(is(Health.CARRIES, links.due(now) - now)).isEqualTo(State.SOUND);
-        assertThat(links.due(now)).isEqualTo(Long.MAX_VALUE);
+                .isEqualTo(State.DOWN);
+        assertThat(stateAfter(Health.HEALTHY, 1)).isEqualTo(State.FLAPPING);
+        assertThat(stateAfter(Health.HEALTHY, damping.due(now) - now)).isEqualTo(State.STABLE);
+        assertThat(damping.due(now)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void aWayThatFlapsSoonGetsNothingUntilItRests() {
-        var sound = new ArrayList<Boolean>();
+    void extendsProbationForFlappingLinkUntilItIsStable() {
+        var stable = new ArrayList<Boolean>();
         for (int flap = 0; flap < 8; flap++) {
-            is(Health.CARRIES, 1_000);
-            sound.add(is(Health.CARRIES, 5_000) == State.SOUND);
-            is(Health.DEAD, 1);
+            stateAfter(Health.HEALTHY, 1_000);
+            stable.add(stateAfter(Health.HEALTHY, 5_000) == State.STABLE);
+            stateAfter(Health.DOWN, 1);
         }
-        assertThat(sound).containsExactly(true, true, true, false, false, false, false, false);
-        is(Health.CARRIES, 1);
-        is(Health.DEAD, FlapDamping.PROBATION_MAX_MILLIS + FlapDamping.FORGIVEN_MILLIS + 1);
-        is(Health.CARRIES, 1);
-        assertThat(is(Health.CARRIES, FlapDamping.PROBATION_MILLIS)).isEqualTo(State.SOUND);
+        assertThat(stable).containsExactly(true, true, true, false, false, false, false, false);
+        stateAfter(Health.HEALTHY, 1);
+        stateAfter(Health.DOWN, FlapDamping.PROBATION_MAX_MILLIS + FlapDamping.RESET_MILLIS + 1);
+        stateAfter(Health.HEALTHY, 1);
+        assertThat(stateAfter(Health.HEALTHY, FlapDamping.PROBATION_MILLIS))
+                .isEqualTo(State.STABLE);
     }
 
     @Test
-    void aPeerIsFarWhenProbesInARowSaySoAndNearOnlyLater() {
+    void raisesDistanceOnConsecutiveSamplesAndLowersItLater() {
         assertThat(distance(900, 900, 900, 900, 1, 900)).as("spikes").isZero();
         assertThat(distance(100, 120, 400, 110)).isEqualTo(3);
         assertThat(distance(1, 1, 1, 1, 1, 1, 1)).isEqualTo(3);
@@ -67,14 +66,14 @@ class FlapDampingTest {
         assertThat(distance(1, 1, 1, 1, 1)).isZero();
     }
 
-    private State is(Health health, long later) {
-        now += later;
-        links.probed(Map.of(PEER, new FlapDamping.Probed(health, 0)), now);
-        return Objects.requireNonNull(links.at(now).get(PEER)).state();
+    private State stateAfter(Health health, long elapsedMillis) {
+        now += elapsedMillis;
+        damping.probed(Map.of(PEER, new FlapDamping.ProbeResult(health, 0)), now);
+        return Objects.requireNonNull(damping.at(now).get(PEER)).state();
     }
 
     private int distance(int... roundTrips) {
-        IntStream.of(roundTrips).forEach(millis -> distances.answered(ADDRESS, millis, now++));
-        return distances.of(ADDRESS);
+        IntStream.of(roundTrips).forEach(millis -> estimator.answered(ADDRESS, millis, now++));
+        return estimator.of(ADDRESS);
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Version;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,53 +24,54 @@ import net.jqwik.api.Property;
  */
 class FrontendTableProperties {
     @Property(tries = 60)
-    void changesAddUpToTheWhole(@ForAll long seed) {
+    void incrementalChangesMatchFullRebuild(@ForAll long seed) {
         var random = new SplittableRandom(seed);
-        var plant = new ServedPlant();
-        var standing = new FrontendTable(plant.services, plant.around());
-        var table = all(standing);
+        var fixture = new ServiceFixture();
+        var incremental = new FrontendTable(fixture.services, fixture.locality());
+        var table = all(incremental);
         for (int step = 0; step < 40; step++) {
-            happen(plant, random);
-            var change = standing.next(plant.services, plant.around());
+            applyRandomChange(fixture, random);
+            var change = incremental.next(fixture.services, fixture.locality());
             if (change == null) {
-                table = all(standing);
+                table = all(incremental);
             } else {
                 assertThat(table).containsAll(change.before().isEmpty() ? table : change.before());
                 table.removeAll(new HashSet<>(change.before()));
                 table.addAll(change.after());
             }
-            assertThat(table).isEqualTo(all(new FrontendTable(plant.services, plant.around())));
+            assertThat(table)
+                    .isEqualTo(all(new FrontendTable(fixture.services, fixture.locality())));
         }
     }
 
-    private static Set<Frontend> all(FrontendTable standing) {
+    private static Set<Frontend> all(FrontendTable incremental) {
         var all = new HashSet<Frontend>();
-        standing.forEach(all::add);
+        incremental.forEach(all::add);
         return all;
     }
 
-    private static void happen(ServedPlant plant, SplittableRandom random) {
-        int node = ServedPlant.NODES.get(random.nextInt(ServedPlant.NODES.size()));
+    private static void applyRandomChange(ServiceFixture fixture, SplittableRandom random) {
+        int node = ServiceFixture.NODES.get(random.nextInt(ServiceFixture.NODES.size()));
         int service = random.nextInt(4);
         switch (random.nextInt(8)) {
             case 0 ->
-                    plant.link(
+                    fixture.link(
                             node,
                             List.of(PeerLink.State.values()).get(random.nextInt(4)),
                             random.nextInt(4));
             case 1 ->
-                    plant.community(
-                            ServedPlant.NODES.stream()
+                    fixture.community(
+                            ServiceFixture.NODES.stream()
                                     .filter(each -> each != 0 && random.nextInt(4) != 0)
                                     .toArray(Integer[]::new));
             case 2 ->
-                    plant.says(
+                    fixture.publish(
                             node,
                             new PeerLatencies(
-                                    new TreeMap<>(Map.of(Statements.node(1), random.nextInt(4)))));
-            case 3 -> plant.has(ServiceSpec.gone("shop", "s" + service));
+                                    new TreeMap<>(Map.of(TestRecords.node(1), random.nextInt(4)))));
+            case 3 -> fixture.putService(ServiceSpec.tombstone("shop", "s" + service));
             case 4, 5 ->
-                    plant.claims(
+                    fixture.claims(
                             node,
                             new LocalPods.Entry(
                                     "shop/s" + service,
@@ -81,29 +82,29 @@ class FrontendTableProperties {
                                     new Version(1, 1),
                                     0));
             default ->
-                    plant.has(
-                            ServedPlant.service(
+                    fixture.putService(
+                            ServiceFixture.service(
                                     "s" + service,
                                     service + 1,
                                     random.nextBoolean()
                                             ? List.of()
                                             : List.of(ServiceSpec.Nearness.values()),
                                     random.nextInt(5) == 0,
-                                    ServedPlant.NODES.stream()
+                                    ServiceFixture.NODES.stream()
                                             .filter(_ -> random.nextInt(3) == 0)
                                             .map(each ->
                                                     random.nextInt(4) == 0
                                                             ? new ServiceSpec.Pod(
-                                                                    Statements.node(each),
+                                                                    TestRecords.node(each),
                                                                     "host",
                                                                     IpAddress.parse(
                                                                             "192.168.0." + each),
                                                                     null)
-                                                            : ServedPlant.pod(each)
-                                                                    .on(
+                                                            : ServiceFixture.pod(each)
+                                                                    .withNode(
                                                                             random.nextInt(4) == 0
                                                                                     ? null
-                                                                                    : Statements
+                                                                                    : TestRecords
                                                                                             .node(
                                                                                                     each)))
                                             .toList()));

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import static io.selvedge.plan.service.ServedPlant.pod;
-import static io.selvedge.plan.service.ServedPlant.till;
+import static io.selvedge.plan.service.ServiceFixture.pod;
+import static io.selvedge.plan.service.ServiceFixture.till;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
@@ -12,7 +12,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
 import io.selvedge.plan.service.RunningPod.Readiness;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.wire.RecordCodec;
 import java.util.List;
 import java.util.Map;
@@ -26,47 +26,52 @@ import org.junit.jupiter.api.Test;
  */
 class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
-            pod(1, ServiceSpec.Traits.PLAIN.in(Condition.UNREADY));
+            pod(1, ServiceSpec.Traits.DEFAULT.withCondition(Condition.UNREADY));
     private static final List<Cidr> PODS = List.of(Cidr.parse("10.244.1.0/24"));
 
-    private final ServedPlant plant = new ServedPlant();
-    private LocalPodReporter truth = new LocalPodReporter(Statements.node(1), LocalPods.NONE, 0);
+    private final ServiceFixture fixture = new ServiceFixture();
+    private LocalPodReporter reporter =
+            new LocalPodReporter(TestRecords.node(1), LocalPods.NONE, 0);
     private List<RunningPod> running = List.of(running("till-1", 7, Readiness.UNKNOWN));
-    private LocalPods said = LocalPods.NONE;
-    private boolean cutOff;
+    private LocalPods reported = LocalPods.NONE;
+    private boolean disconnected;
     private long now;
 
     @Test
-    void whileTheApiKeepsUpItClaimsNothing() {
-        plant.has(till(pod(2)));
+    void claimsNoReadinessWhileApiIsCurrent() {
+        fixture.putService(till(pod(2)));
         assertThat(after(0)).as("a new pod").isEqualTo("till-1 7 RUNNING");
-        plant.has(till(pod(2), UNREADY));
-        assertThat(after(60_000)).as("the pod's readiness probe fails").isEqualTo("till-1 7 RUNNING");
-        plant.has(till(pod(2), pod(1)));
+        fixture.putService(till(pod(2), UNREADY));
+        assertThat(after(60_000))
+                .as("the pod's readiness probe fails")
+                .isEqualTo("till-1 7 RUNNING");
+        fixture.putService(till(pod(2), pod(1)));
         assertThat(after(1_000)).isEqualTo("till-1 7 RUNNING");
-        var before = said;
-        plant.has(till(pod(1)));
+        var before = reported;
+        fixture.putService(till(pod(1)));
         after(1_000);
-        assertThat(said).as("a change to another node's pod needs no new record").isEqualTo(before);
-        plant.has(till(pod(2)));
+        assertThat(reported)
+                .as("a change to another node's pod needs no new record")
+                .isEqualTo(before);
+        fixture.putService(till(pod(2)));
         assertThat(after(60_000))
                 .as("the pod was removed by a label change, which the runtime does not see")
                 .isEqualTo("till-1 7 RUNNING");
-        cutOff = true;
+        disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
     }
 
     @Test
-    void aPodThatCameBackIsVouchedForAtOnceInACutAndAfterAWhileWhereOnlyTheApiIsGone() {
-        plant.has(till(pod(1)));
+    void claimsRestartedPodAfterTimeoutOrWhenDisconnected() {
+        fixture.putService(till(pod(1)));
         after(0);
         running = List.of(running("till-1", 8, Readiness.UNKNOWN));
         assertThat(after(1_000)).isEqualTo("till-1 7 GONE, till-1 8 RUNNING");
-        assertThat(truth.due()).isEqualTo(now + LocalPodReporter.PATIENCE_MILLIS);
-        assertThat(after(LocalPodReporter.PATIENCE_MILLIS))
+        assertThat(reporter.due()).isEqualTo(now + LocalPodReporter.API_LISTING_TIMEOUT_MILLIS);
+        assertThat(after(LocalPodReporter.API_LISTING_TIMEOUT_MILLIS))
                 .isEqualTo("till-1 7 GONE, till-1 8 READY");
 
-        cutOff = true;
+        disconnected = true;
         running =
                 List.of(
                         running("till-1", 9, Readiness.UNKNOWN),
@@ -75,61 +80,63 @@ class LocalPodReporterTest {
     }
 
     @Test
-    void onReturnTheApiWinsWithANewerVersionThatAgreesAndThereIsNoGap() {
-        plant.has(till(pod(1)));
-        cutOff = true;
+    void keepsClaimAfterReconnectUntilApiAgrees() {
+        fixture.putService(till(pod(1)));
+        disconnected = true;
         after(0);
-        assertThat(after(LocalPodReporter.UNHEARD_MILLIS))
+        assertThat(after(LocalPodReporter.DISCONNECTED_AFTER_MILLIS))
                 .as("before the API marks the node as down")
                 .isEqualTo("till-1 7 READY");
-        plant.has(till(UNREADY));
+        fixture.putService(till(UNREADY));
         assertThat(after(60_000)).isEqualTo("till-1 7 READY");
-        truth = new LocalPodReporter(Statements.node(1), said, now);
+        reporter = new LocalPodReporter(TestRecords.node(1), reported, now);
         assertThat(after(1_000)).as("after a restart").isEqualTo("till-1 7 READY");
 
-        cutOff = false;
-        plant.has(till(UNREADY, pod(2)));
+        disconnected = false;
+        fixture.putService(till(UNREADY, pod(2)));
         assertThat(after(5_000)).as("the kubelet has not reported yet").isEqualTo("till-1 7 READY");
-        plant.has(till(pod(1), pod(2)));
+        fixture.putService(till(pod(1), pod(2)));
         assertThat(after(5_000)).isEqualTo("till-1 7 RUNNING");
-        plant.has(till(UNREADY, pod(2)));
-        assertThat(after(1_000)).as("the API is trusted again after it has agreed once").isEqualTo("till-1 7 RUNNING");
+        fixture.putService(till(UNREADY, pod(2)));
+        assertThat(after(1_000))
+                .as("the API is trusted again after it has agreed once")
+                .isEqualTo("till-1 7 RUNNING");
     }
 
     @Test
-    void anApiThatNeverAgreesHasTheLastWordAfterTheGrace() {
-        plant.has(till(pod(1)));
-        cutOff = true;
+    void withdrawsClaimAfterGracePeriodIfApiDisagrees() {
+        fixture.putService(till(pod(1)));
+        disconnected = true;
         after(0);
-        after(LocalPodReporter.UNHEARD_MILLIS);
-        cutOff = false;
-        plant.has(till(UNREADY));
+        after(LocalPodReporter.DISCONNECTED_AFTER_MILLIS);
+        disconnected = false;
+        fixture.putService(till(UNREADY));
         assertThat(after(1_000)).isEqualTo("till-1 7 READY");
-        assertThat(after(truth.due() - now)).isEqualTo("till-1 7 RUNNING");
+        assertThat(after(reporter.due() - now)).isEqualTo("till-1 7 RUNNING");
     }
 
     @Test
-    void whatWasNotReadyBeforeACutIsNotInIt() {
-        plant.has(till(UNREADY));
-        cutOff = true;
+    void doesNotClaimPodThatWasUnreadyBeforeDisconnect() {
+        fixture.putService(till(UNREADY));
+        disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
     }
 
     @Test
-    void whoKnowsReadinessIsBelievedBeforeTheApi() {
-        plant.has(till(UNREADY));
+    void prefersLocalReadinessOverApi() {
+        fixture.putService(till(UNREADY));
         running = List.of(running("till-1", 7, Readiness.READY));
         assertThat(after(0)).isEqualTo("till-1 7 READY");
-        plant.has(till(pod(1)));
+        fixture.putService(till(pod(1)));
         assertThat(after(1)).isEqualTo("till-1 7 RUNNING");
         running = List.of(running("till-1", 7, Readiness.UNREADY));
         assertThat(after(1)).isEqualTo("till-1 7 UNREADY");
     }
 
     @Test
-    void withoutLabelsAPodIsKnownByItsNameFromAnotherNode() {
-        plant.has(till(pod(2)));
-        cutOff = true;
+    void matchesUnlabelledPodByName() {
+        fixture.putService(till(pod(2)));
+        disconnected = true;
         running =
                 Stream.of("till-2", "outsider")
                         .map(name ->
@@ -144,14 +151,14 @@ class LocalPodReporterTest {
     }
 
     @Test
-    void whatItSaysFitsARecord() {
-        plant.has(till(pod(1)));
+    void claimsFitInOneRecord() {
+        fixture.putService(till(pod(1)));
         running =
                 IntStream.range(10, 250)
                         .mapToObj(host -> running("a".repeat(60) + host, host, Readiness.UNKNOWN))
                         .toList();
         assertThat(after(0)).contains("till-1 7 GONE");
-        assertThat(RecordCodec.payload(said).size())
+        assertThat(RecordCodec.payload(reported).size())
                 .isLessThan(RecordCodec.RECORD_SIZE_MAX - 1_000);
     }
 
@@ -166,8 +173,8 @@ class LocalPodReporterTest {
 
     private String after(long millis) {
         now += millis;
-        said = truth.next(plant.services, running, PODS, cutOff, now, now / 1_000);
-        return said.entries().stream()
+        reported = reporter.next(fixture.services, running, PODS, disconnected, now, now / 1_000);
+        return reported.entries().stream()
                 .map(entry ->
                         "%s %s %s"
                                 .formatted(

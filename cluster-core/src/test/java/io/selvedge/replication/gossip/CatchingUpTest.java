@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.trust.Subscriptions;
 import io.selvedge.wire.GossipMessage.Digests;
 import java.util.List;
@@ -19,11 +19,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that two nodes converge within their rate limits, however much their records differ, instead of restarting the comparison endlessly.
+ * Tests that two nodes converge within their rate limits, however much their records differ,
+ * instead of restarting the comparison endlessly.
  */
 class CatchingUpTest {
-    private static final Nearness HUB = new Nearness("s0", RateClass.AUTHORITY);
-    private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+    private static final NeighbourInfo AUTHORITY_INFO =
+            new NeighbourInfo("s0", RateClass.AUTHORITY);
+    private final TestGossip authority =
+            new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
     private int latest = 2;
 
     /**
@@ -41,58 +44,69 @@ class CatchingUpTest {
         "AUTHORITY, 11000, 100, false, 10",
         "AUTHORITY, 13000, 100, true, 60"
     })
-    void p5_afterACut(RateClass who, int held, int changed, boolean restless, int secondsMax) {
+    void convergesAfterPartition(
+            RateClass rateClass, int stored, int changed, boolean keepsChanging, int maxSeconds) {
         var other =
-                new Lone(
-                        who == RateClass.EDGE
-                                ? Subscriptions.of(Scope.OfService.SHELVES)
+                new TestGossip(
+                        rateClass == RateClass.EDGE
+                                ? Subscriptions.of(Scope.OfService.SHARDS)
                                 : Subscriptions.ALL,
                         GossipSettings.DEFAULT,
                         2);
-        other.on(records(who, held, 1));
-        hub.on(records(who, held, 1));
-        hub.on(records(who, changed, 2));
-        hub.meet(1, new Nearness("s1", who));
-        other.on(new Gossip.Neighbours("s1", who, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+        other.on(records(rateClass, stored, 1));
+        authority.on(records(rateClass, stored, 1));
+        authority.on(records(rateClass, changed, 2));
+        authority.addNeighbour(1, new NeighbourInfo("s1", rateClass));
+        other.on(
+                new Gossip.NeighboursChanged(
+                        "s1",
+                        rateClass,
+                        new TreeMap<>(Map.of(TestGossip.peer(1), AUTHORITY_INFO))));
 
-        assertAgree(who, other, restless, secondsMax);
+        assertConverges(rateClass, other, keepsChanging, maxSeconds);
     }
 
     @Test
-    void p5_anEdgeThatHasAskedForTooMuchStillGetsAndGivesAll() {
-        var edge = new Lone(Subscriptions.of(Scope.OfService.SHELVES), GossipSettings.DEFAULT, 2);
-        hub.on(records(RateClass.EDGE, 3_000, 1));
-        hub.on(records(RateClass.EDGE, 100, 2));
+    void convergesAfterEdgeExhaustsResponseBudget() {
+        var edge =
+                new TestGossip(Subscriptions.of(Scope.OfService.SHARDS), GossipSettings.DEFAULT, 2);
+        authority.on(records(RateClass.EDGE, 3_000, 1));
+        authority.on(records(RateClass.EDGE, 100, 2));
         edge.on(records(RateClass.EDGE, 3_000, 1));
         edge.on(records(RateClass.EDGE, 20, 3));
-        hub.meet(1, new Nearness("s1", RateClass.EDGE));
-        hub.receive(Lone.peer(1), Lone.interests(Scope.OfService.SHELVES.toArray(Scope[]::new)));
+        authority.addNeighbour(1, new NeighbourInfo("s1", RateClass.EDGE));
+        authority.receive(
+                TestGossip.peer(1),
+                TestGossip.interests(Scope.OfService.SHARDS.toArray(Scope[]::new)));
         int answered = 0;
         for (int tick = 0; tick < 400; tick++) {
             answered =
-                    hub.tick().size()
-                            + hub.receive(Lone.peer(1), new Digests(null, null, List.of())).size();
+                    authority.tick().size()
+                            + authority
+                                    .receive(TestGossip.peer(1), new Digests(null, null, List.of()))
+                                    .size();
         }
         assertThat(answered).as("datagrams in the last tick").isLessThan(10);
-        edge.meet(1, HUB);
+        edge.addNeighbour(1, AUTHORITY_INFO);
 
-        assertAgree(RateClass.EDGE, edge, false, 60);
+        assertConverges(RateClass.EDGE, edge, false, 60);
     }
 
-    private void assertAgree(RateClass who, Lone other, boolean restless, int secondsMax) {
-        for (int tick = 0; tick < 2 * secondsMax && differing(other) > 0; tick++) {
-            if (restless) {
-                bothLearn(who, other);
+    private void assertConverges(
+            RateClass rateClass, TestGossip other, boolean keepsChanging, int maxSeconds) {
+        for (int tick = 0; tick < 2 * maxSeconds && differing(other) > 0; tick++) {
+            if (keepsChanging) {
+                publishOnBoth(rateClass, other);
             }
-            var fromHub = hub.tick();
-            var toHub = other.tick();
-            if (restless) {
-                bothLearn(who, other);
+            var fromAuthority = authority.tick();
+            var toAuthority = other.tick();
+            if (keepsChanging) {
+                publishOnBoth(rateClass, other);
             }
-            while (!fromHub.isEmpty() || !toHub.isEmpty()) {
-                var answers = deliver(toHub, hub);
-                toHub = deliver(fromHub, other);
-                fromHub = answers;
+            while (!fromAuthority.isEmpty() || !toAuthority.isEmpty()) {
+                var answers = deliver(toAuthority, authority);
+                toAuthority = deliver(fromAuthority, other);
+                fromAuthority = answers;
             }
         }
 
@@ -102,38 +116,38 @@ class CatchingUpTest {
     /**
      * Publishes a new record on both nodes, which invalidates the digests that they have computed.
      */
-    private void bothLearn(RateClass who, Lone other) {
-        var news = records(who, 1, ++latest);
-        hub.on(news);
-        other.on(news);
+    private void publishOnBoth(RateClass rateClass, TestGossip other) {
+        var update = records(rateClass, 1, ++latest);
+        authority.on(update);
+        other.on(update);
     }
 
-    private long differing(Lone other) {
-        var all = hub.gossip.records();
+    private long differing(TestGossip other) {
+        var all = authority.gossip.records();
         return all.scopes().stream()
                 .filter(scope -> !all.digest(scope).equals(other.gossip.records().digest(scope)))
                 .count();
     }
 
-    private static List<Gossip.Effect> deliver(List<Gossip.Effect> effects, Lone to) {
+    private static List<Gossip.Effect> deliver(List<Gossip.Effect> effects, TestGossip to) {
         return effects.stream()
                 .flatMap(effect ->
                         effect instanceof Gossip.Send(_, var message)
-                                ? to.receive(Lone.peer(1), message).stream()
+                                ? to.receive(TestGossip.peer(1), message).stream()
                                 : Stream.empty())
                 .toList();
     }
 
-    private static Gossip.Published records(RateClass who, int count, int version) {
+    private static Gossip.Published records(RateClass rateClass, int count, int version) {
         return new Gossip.Published(
                 IntStream.range(0, count)
                         .mapToObj(number ->
-                                Lone.record(
-                                        who == RateClass.EDGE
+                                TestGossip.record(
+                                        rateClass == RateClass.EDGE
                                                 ? Scope.OfService.of("shop/s" + number)
-                                                : new Scope.OfNode(Lone.peer(number)),
+                                                : new Scope.OfNode(TestGossip.peer(number)),
                                         1,
-                                        Lone.peer(number),
+                                        TestGossip.peer(number),
                                         version,
                                         RecordType.SERVICE_SPEC,
                                         200))

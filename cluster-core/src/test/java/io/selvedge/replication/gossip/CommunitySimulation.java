@@ -20,75 +20,76 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates a Community of 100 edges at ten sites and two cloud nodes, on a network with 5 % packet loss.
+ * Simulates a Community of 100 edges at ten sites and two cloud nodes, on a network with 5 % packet
+ * loss.
  */
 @Tag("slow")
 class CommunitySimulation {
     private static final int MEMBERS = 100;
     private static final int CHANGES = 8;
-    private static final Duration SPREAD_MAX = Duration.ofSeconds(10);
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(10);
     private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
 
-    private final GossipWorld world = new GossipWorld(7, _ -> true);
-    private final List<GossipWorld.Node> edges = new ArrayList<>();
+    private final GossipNetwork network = new GossipNetwork(7, _ -> true);
+    private final List<GossipNetwork.Node> edges = new ArrayList<>();
 
     @Test
-    void changesSpreadInSecondsAndIdleCostsLittle() {
+    void propagatesChangesInSecondsWithLowIdleTraffic() {
         build();
         for (var edge : edges) {
             edge.publish(record(edge, 1));
         }
-        world.run(Duration.ofSeconds(20));
-        assertThat(world.converged()).isTrue();
+        network.run(Duration.ofSeconds(20));
+        assertThat(network.converged()).isTrue();
 
-        world.lose(0.05);
+        network.setLoss(0.05);
         for (int change = 0; change < CHANGES; change++) {
             var record = record(edges.get(change), 2);
             edges.get(change).publish(record);
-            world.run(SPREAD_MAX);
-            assertThat(world.nodes)
+            network.run(PROPAGATION_TIMEOUT);
+            assertThat(network.nodes)
                     .as("change %d", change)
                     .allMatch(
                             node -> node.gossip.records().records(record.slot()).contains(record));
         }
-        world.sent.clear();
+        network.sent.clear();
         int seconds = 10;
-        world.run(Duration.ofSeconds(seconds));
+        network.run(Duration.ofSeconds(seconds));
         long bytes =
-                world.sent.stream()
+                network.sent.stream()
                         .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
                         .sum();
-        assertThat(bytes / seconds / world.nodes.size()).isLessThan(1_000);
+        assertThat(bytes / seconds / network.nodes.size()).isLessThan(1_000);
     }
 
     private void build() {
         var scopes = new ArrayList<Scope>();
         scopes.add(new Scope.Fabric());
         for (int i = 0; i < MEMBERS; i++) {
-            scopes.add(new Scope.OfNode(Lone.peer(i)));
+            scopes.add(new Scope.OfNode(TestGossip.peer(i)));
         }
-        var hubs = List.of(world.add(Subscriptions.ALL), world.add(Subscriptions.ALL));
+        var cloudNodes = List.of(network.add(Subscriptions.ALL), network.add(Subscriptions.ALL));
         for (int i = 0; i < MEMBERS; i++) {
-            var edge = world.add(Subscriptions.of(scopes));
+            var edge = network.add(Subscriptions.of(scopes));
             edge.site = "s" + i % 10;
             edges.add(edge);
         }
-        for (var node : world.nodes) {
-            world.nodes.stream()
+        for (var node : network.nodes) {
+            network.nodes.stream()
                     .filter(other -> other != node)
-                    .forEach(each -> world.reach(node, each));
+                    .forEach(each -> network.connect(node, each));
         }
-        assertThat(hubs).allMatch(hub -> hub.reached.size() == MEMBERS + 1);
-        world.nodes.forEach(GossipWorld.Node::meet);
+        assertThat(cloudNodes).allMatch(cloudNode -> cloudNode.reachable.size() == MEMBERS + 1);
+        network.nodes.forEach(GossipNetwork.Node::updateNeighbours);
     }
 
-    private SignedRecord record(GossipWorld.Node node, int version) {
+    private SignedRecord record(GossipNetwork.Node node, int version) {
         var header =
                 new Header(
                         RecordType.ENDPOINT,
                         node.id,
                         node.signer.key(),
-                        new Scope.OfNode(Lone.peer(edges.indexOf(node))),
+                        new Scope.OfNode(TestGossip.peer(edges.indexOf(node))),
                         new Version(0, version));
         var body = RecordCodec.body(header, Bytes.of(new byte[60]));
         return new SignedRecord(header, body, UNSIGNED);

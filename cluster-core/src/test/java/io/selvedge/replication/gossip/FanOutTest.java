@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.trust.Subscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.Collection;
@@ -17,138 +17,147 @@ import java.util.Objects;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Tests which neighbours receive an immediate push of a new record.
- */
+/** Tests which neighbours receive an immediate push of a new record. */
 class FanOutTest {
-    private static final int SITES = FanOut.FEW / 5;
-    private static final Subscriptions ONE = Subscriptions.of(List.of(Lone.FABRIC));
+    private static final int SITES = FanOut.MAX_BROADCAST / 5;
+    private static final Subscriptions FABRIC_ONLY = Subscriptions.of(List.of(TestGossip.FABRIC));
 
-    private final Map<Subject, Nearness> near = new HashMap<>();
+    private final Map<Subject, NeighbourInfo> neighbours = new HashMap<>();
 
     @Property(tries = 50)
-    void anEdgeTellsOneOfItsSiteAHubAndOtherSitesEachOnce(@ForAll long seed) {
-        var edge = among(ONE, seed);
-        var record = Lone.record(0, 1);
+    void edgePushesToOwnSiteCloudNodeAndOtherSites(@ForAll long seed) {
+        var edge = withNeighbours(FABRIC_ONLY, seed);
+        var record = TestGossip.record(0, 1);
 
-        var told = Lone.receiversOf(record, edge.on(new Gossip.Published(List.of(record))));
+        var receivers =
+                TestGossip.receiversOf(record, edge.on(new Gossip.Published(List.of(record))));
 
-        assertThat(told).hasSize(4).doesNotHaveDuplicates();
-        assertThat(hubs(told)).isEqualTo(1);
-        assertThat(sites(told)).hasSize(4).containsEntry("s0", 1L);
+        assertThat(receivers).hasSize(4).doesNotHaveDuplicates();
+        assertThat(countCloudNodes(receivers)).isEqualTo(1);
+        assertThat(sites(receivers)).hasSize(4).containsEntry("s0", 1L);
     }
 
     @Property(tries = 20)
-    void fewKeepersAreAllToldByTheWriterAndByAHub(@ForAll long seed) {
-        var record = Lone.record(0, 1);
+    void writerAndCloudNodePushToAllOfFewSubscribers(@ForAll long seed) {
+        var record = TestGossip.record(0, 1);
         var publish = new Gossip.Published(List.of(record));
-        int few = 5 * 40 + 3;
-        var edge = among(ONE, seed, 40);
-        assertThat(Lone.receiversOf(record, edge.on(publish))).hasSize(few).doesNotHaveDuplicates();
-        var hub = among(Subscriptions.ALL, seed, 40);
-        assertThat(Lone.receiversOf(record, hub.push(Lone.peer(1), record)))
-                .hasSize(few - 1)
-                .doesNotContain(Lone.peer(1));
-        var other = among(ONE, seed, 40);
-        agreeOnNothing(other, 1);
-        var another = Lone.record(3, 1);
-        assertThat(Lone.receiversOf(another, other.push(Lone.peer(1), another))).hasSize(4);
+        int subscribers = 5 * 40 + 3;
+        var edge = withNeighbours(FABRIC_ONLY, seed, 40);
+        assertThat(TestGossip.receiversOf(record, edge.on(publish)))
+                .hasSize(subscribers)
+                .doesNotHaveDuplicates();
+        var cloudNode = withNeighbours(Subscriptions.ALL, seed, 40);
+        assertThat(TestGossip.receiversOf(record, cloudNode.push(TestGossip.peer(1), record)))
+                .hasSize(subscribers - 1)
+                .doesNotContain(TestGossip.peer(1));
+        var other = withNeighbours(FABRIC_ONLY, seed, 40);
+        confirmInSync(other, 1);
+        var another = TestGossip.record(3, 1);
+        assertThat(TestGossip.receiversOf(another, other.push(TestGossip.peer(1), another)))
+                .hasSize(4);
     }
 
     @Property(tries = 50)
-    void aRevocationGoesTwiceAsFar(@ForAll long seed) {
-        var revocation = Lone.record(0, "x", 1, RecordType.REVOCATION, 50);
+    void pushesRevocationToTwiceAsManyNeighbours(@ForAll long seed) {
+        var revocation = TestGossip.record(0, "x", 1, RecordType.REVOCATION, 50);
         var publish = new Gossip.Published(List.of(revocation));
 
-        assertThat(Lone.receiversOf(revocation, among(ONE, seed).on(publish))).hasSize(8);
-        var byHub = Lone.receiversOf(revocation, among(Subscriptions.ALL, seed).on(publish));
-        assertThat(sites(byHub)).hasSize(SITES + 1).containsEntry("s3", 4L);
+        assertThat(
+                        TestGossip.receiversOf(
+                                revocation, withNeighbours(FABRIC_ONLY, seed).on(publish)))
+                .hasSize(8);
+        var fromCloudNode =
+                TestGossip.receiversOf(
+                        revocation, withNeighbours(Subscriptions.ALL, seed).on(publish));
+        assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 4L);
     }
 
     @Property(tries = 50)
-    void aHubTellsTwoOfEachSiteAndAllHubs(@ForAll long seed) {
-        var hub = among(Subscriptions.ALL, seed);
-        var record = Lone.record(0, 1);
+    void cloudNodePushesToTwoPerSiteAndAllCloudNodes(@ForAll long seed) {
+        var cloudNode = withNeighbours(Subscriptions.ALL, seed);
+        var record = TestGossip.record(0, 1);
 
-        var told = Lone.receiversOf(record, hub.on(new Gossip.Published(List.of(record))));
+        var receivers =
+                TestGossip.receiversOf(record, cloudNode.on(new Gossip.Published(List.of(record))));
 
-        assertThat(hubs(told)).isEqualTo(3);
-        assertThat(told).hasSize(2 * SITES + 3).doesNotHaveDuplicates();
-        assertThat(sites(told)).containsEntry("s0", 2L).containsEntry("s7", 2L);
+        assertThat(countCloudNodes(receivers)).isEqualTo(3);
+        assertThat(receivers).hasSize(2 * SITES + 3).doesNotHaveDuplicates();
+        assertThat(sites(receivers)).containsEntry("s0", 2L).containsEntry("s7", 2L);
     }
 
     @Property(tries = 50)
-    void whatAHubSaysIsToldToNoHubAndNotBack(@ForAll long seed) {
-        var edge = among(ONE, seed);
-        agreeOnNothing(edge, 1);
-        var hub = near.keySet().stream().filter(id -> near(id).hub()).findFirst().orElseThrow();
-        var record = Lone.record(3, 1);
+    void doesNotPushRecordBackToSender(@ForAll long seed) {
+        var edge = withNeighbours(FABRIC_ONLY, seed);
+        confirmInSync(edge, 1);
+        var cloudNode =
+                neighbours.keySet().stream()
+                        .filter(id -> neighbours(id).isConnectorOrAuthority())
+                        .findFirst()
+                        .orElseThrow();
+        var record = TestGossip.record(3, 1);
 
-        var told = Lone.receiversOf(record, edge.push(hub, record));
+        var receivers = TestGossip.receiversOf(record, edge.push(cloudNode, record));
 
-        assertThat(told).hasSize(4).doesNotContain(hub);
-        var again = Lone.record(3, 2);
-        assertThat(Lone.receiversOf(again, edge.push(Lone.peer(1), again)))
-                .doesNotContain(Lone.peer(1))
-                .anyMatch(id -> near(id).hub());
+        assertThat(receivers).hasSize(4).doesNotContain(cloudNode);
+        var again = TestGossip.record(3, 2);
+        assertThat(TestGossip.receiversOf(again, edge.push(TestGossip.peer(1), again)))
+                .doesNotContain(TestGossip.peer(1))
+                .anyMatch(id -> neighbours(id).isConnectorOrAuthority());
     }
 
     @Property(tries = 20)
-    void whoCatchesUpPassesOnOnlyWhatIsUrgent(@ForAll long seed) {
-        var edge = among(ONE, seed);
-        var old = Lone.record(3, 1);
-        var revocation = Lone.record(3, "x", 2, RecordType.REVOCATION, 50);
+    void forwardsOnlyRevocationsWhileCatchingUp(@ForAll long seed) {
+        var edge = withNeighbours(FABRIC_ONLY, seed);
+        var old = TestGossip.record(3, 1);
+        var revocation = TestGossip.record(3, "x", 2, RecordType.REVOCATION, 50);
 
-        assertThat(Lone.receiversOf(old, edge.push(Lone.peer(1), old))).isEmpty();
-        assertThat(Lone.receiversOf(revocation, edge.push(Lone.peer(1), revocation))).hasSize(8);
-        agreeOnNothing(edge, 2);
+        assertThat(TestGossip.receiversOf(old, edge.push(TestGossip.peer(1), old))).isEmpty();
+        assertThat(TestGossip.receiversOf(revocation, edge.push(TestGossip.peer(1), revocation)))
+                .hasSize(8);
+        confirmInSync(edge, 2);
     }
 
-    /**
-     * Returns a node that has five neighbours at each site and three cloud nodes as neighbours.
-     */
-    private Lone among(Subscriptions subscriptions, long seed) {
-        return among(subscriptions, seed, SITES);
+    /** Returns a node that has five neighbours at each site and three cloud nodes as neighbours. */
+    private TestGossip withNeighbours(Subscriptions subscriptions, long seed) {
+        return withNeighbours(subscriptions, seed, SITES);
     }
 
-    private Lone among(Subscriptions subscriptions, long seed, int siteCount) {
-        near.clear();
-        var node = new Lone(subscriptions, GossipSettings.DEFAULT, seed);
+    private TestGossip withNeighbours(Subscriptions subscriptions, long seed, int siteCount) {
+        neighbours.clear();
+        var node = new TestGossip(subscriptions, GossipSettings.DEFAULT, seed);
         for (int i = 0; i < 5 * siteCount + 3; i++) {
-            boolean hub = i >= 5 * siteCount;
-            var nearness =
-                    new Nearness(
-                            hub ? "cloud" : "s" + i % siteCount,
-                            hub ? RateClass.AUTHORITY : RateClass.EDGE);
-            near.put(Lone.peer(i), nearness);
-            node.meetKeeper(i, nearness);
+            boolean cloudNode = i >= 5 * siteCount;
+            var info =
+                    new NeighbourInfo(
+                            cloudNode ? "cloud" : "s" + i % siteCount,
+                            cloudNode ? RateClass.AUTHORITY : RateClass.EDGE);
+            neighbours.put(TestGossip.peer(i), info);
+            node.addSubscriber(i, info);
         }
         return node;
     }
 
-    /**
-     * Makes a neighbour confirm that it stores the same records as the node.
-     */
-    private static void agreeOnNothing(Lone node, int peer) {
+    /** Makes a neighbour confirm that it stores the same records as the node. */
+    private static void confirmInSync(TestGossip node, int peer) {
         for (var effect : node.tick()) {
             if (effect instanceof Gossip.Send(_, GossipMessage.Summary summary)) {
                 var agreed = new GossipMessage.Agreed(summary.digest());
-                node.receive(Lone.peer(peer), agreed);
+                node.receive(TestGossip.peer(peer), agreed);
             }
         }
     }
 
-    private Nearness near(Subject id) {
-        return Objects.requireNonNull(near.get(id));
+    private NeighbourInfo neighbours(Subject id) {
+        return Objects.requireNonNull(neighbours.get(id));
     }
 
-    private long hubs(Collection<Subject> told) {
-        return told.stream().filter(id -> near(id).hub()).count();
+    private long countCloudNodes(Collection<Subject> receivers) {
+        return receivers.stream().filter(id -> neighbours(id).isConnectorOrAuthority()).count();
     }
 
-    private Map<String, Long> sites(Collection<Subject> told) {
+    private Map<String, Long> sites(Collection<Subject> receivers) {
         var sites = new HashMap<String, Long>();
-        told.forEach(id -> sites.merge(near(id).site(), 1L, Long::sum));
+        receivers.forEach(id -> sites.merge(neighbours(id).site(), 1L, Long::sum));
         return sites;
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.gossip.Gossip.Nearness;
+import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.Subscriptions;
 import io.selvedge.wire.GossipMessage;
@@ -38,30 +38,34 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests how much work an authorized node can cause on a connector of 10,000 nodes by sending one message type at the highest admitted rate. This test counts the work, and {@code selvedge bench flood} measures its duration.
+ * Tests how much work an authorized node can cause on a connector of 10,000 nodes by sending one
+ * message type at the highest admitted rate. This test counts the work, and {@code selvedge bench
+ * flood} measures its duration.
  */
 class FloodTest {
-    private static final Nearness HUB = new Nearness("s1", RateClass.AUTHORITY);
+    private static final NeighbourInfo AUTHORITY_INFO =
+            new NeighbourInfo("s1", RateClass.AUTHORITY);
 
     private static final int NODES = 10_000;
     private static final int TICKS = 10;
 
-    /**
-     * The number of minimum-size datagrams that the sender rate limit admits per tick.
-     */
+    /** The number of minimum-size datagrams that the sender rate limit admits per tick. */
     private static final int MESSAGES = 500;
 
     /**
-     * The allocation limit per tick in bytes: three times what the most expensive flood needs. Any flood that is answered without a limit allocates a gigabyte.
+     * The allocation limit per tick in bytes: three times what the most expensive flood needs. Any
+     * flood that is answered without a limit allocates a gigabyte.
      */
-    private static final long ALLOCATED_A_TICK_MAX = 48 << 20;
+    private static final long MAX_ALLOCATION_PER_TICK = 48 << 20;
 
-    private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+    private final TestGossip cloudNode =
+            new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
 
     /**
-     * A flood of one message type. Messages that make the connector scan all its records are processed only a few times per tick.
+     * A flood of one message type. Messages that make the connector scan all its records are
+     * processed only a few times per tick.
      */
-    record Flood(String kind, int heededATickMax, IntFunction<GossipMessage> message) {
+    record Flood(String kind, int maxProcessedPerTick, IntFunction<GossipMessage> message) {
         @Override
         public String toString() {
             return kind;
@@ -81,8 +85,8 @@ class FloodTest {
                 new Flood(
                         "listings",
                         3,
-                        i -> new Listing(Lone.FABRIC, null, hash(-1 - i), List.of())),
-                new Flood("pulls", MESSAGES, i -> new Pull(Lone.FABRIC, List.of(hash(i)))),
+                        i -> new Listing(TestGossip.FABRIC, null, hash(-1 - i), List.of())),
+                new Flood("pulls", MESSAGES, i -> new Pull(TestGossip.FABRIC, List.of(hash(i)))),
                 new Flood("pushes", MESSAGES, i -> new Push(List.of(record(i % NODES).bytes()))));
     }
 
@@ -91,102 +95,108 @@ class FloodTest {
         var records = new ArrayList<SignedRecord>();
         for (int node = 0; node < NODES; node++) {
             records.add(record(node));
-            records.add(Lone.record(1, "s" + node, node, RecordType.REVOCATION, 40));
+            records.add(TestGossip.record(1, "s" + node, node, RecordType.REVOCATION, 40));
         }
-        hub.on(new Gossip.Published(records));
-        hub.meetKeeper(1, new Nearness("s1", RateClass.AUTHORITY));
+        cloudNode.on(new Gossip.Published(records));
+        cloudNode.addSubscriber(1, new NeighbourInfo("s1", RateClass.AUTHORITY));
     }
 
     @ParameterizedTest
     @MethodSource("floods")
-    void costsLittle(Flood flood) {
+    void boundsWorkAndAllocationUnderFlood(Flood flood) {
         for (int tick = 0; tick < 4; tick++) {
             send(flood, tick);
         }
         var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = memory.getCurrentThreadAllocatedBytes();
-        long heeded = 0;
+        long processed = 0;
         for (int tick = 0; tick < TICKS; tick++) {
-            heeded += send(flood, tick);
+            processed += send(flood, tick);
         }
         long allocated = memory.getCurrentThreadAllocatedBytes() - before;
 
-        assertThat(heeded).isBetween(1L, (long) TICKS * flood.heededATickMax());
-        assertThat(allocated).isLessThan(TICKS * ALLOCATED_A_TICK_MAX);
+        assertThat(processed).isBetween(1L, (long) TICKS * flood.maxProcessedPerTick());
+        assertThat(allocated).isLessThan(TICKS * MAX_ALLOCATION_PER_TICK);
     }
 
-    static Stream<GossipMessage> questions() {
-        var held = Lone.record(1, "s0", 2, RecordType.ENDPOINT, 900);
+    static Stream<GossipMessage> requests() {
+        var stored = TestGossip.record(1, "s0", 2, RecordType.ENDPOINT, 900);
         return Stream.of(
                 new Digests(null, null, List.of()),
-                new Listing(Lone.FABRIC, null, null, List.of()),
-                new Pull(Lone.FABRIC, List.of(held.slotHash())),
-                new Push(List.of(Lone.record(1, "s0", 1, RecordType.ENDPOINT, 900).bytes())));
+                new Listing(TestGossip.FABRIC, null, null, List.of()),
+                new Pull(TestGossip.FABRIC, List.of(stored.slotHash())),
+                new Push(List.of(TestGossip.record(1, "s0", 1, RecordType.ENDPOINT, 900).bytes())));
     }
 
     @ParameterizedTest
-    @MethodSource("questions")
-    void whoAsksForTheSameWithoutEndGetsATrickle(GossipMessage question) {
-        var connector = holding(20);
-        IntSupplier inASecond = () -> answers(connector, question) + answers(connector, question);
-        IntStream.range(0, 40).forEach(_ -> answers(connector, question));
+    @MethodSource("requests")
+    void throttlesResponsesToRepeatedRequest(GossipMessage request) {
+        var connector = connectorWith(20);
+        IntSupplier perSecond = () -> responses(connector, request) + responses(connector, request);
+        IntStream.range(0, 40).forEach(_ -> responses(connector, request));
 
-        assertThat(IntStream.generate(inASecond).limit(60).average().orElseThrow())
+        assertThat(IntStream.generate(perSecond).limit(60).average().orElseThrow())
                 .isBetween(4.0, 12.0);
     }
 
     @Test
-    void neitherRecordsOfOthersNorANewTunnelGiveItMore() {
-        var connector = holding(20);
+    void budgetDoesNotGrowWithOtherScopesOrReconnects() {
+        var connector = connectorWith(20);
         connector.on(
                 new Gossip.Published(IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
-        var question = new Listing(Lone.FABRIC, null, null, List.of());
-        IntSupplier byANewTunnel =
+        var request = new Listing(TestGossip.FABRIC, null, null, List.of());
+        IntSupplier afterReconnect =
                 () -> {
-                    connector.on(new Gossip.Neighbours("s0", RateClass.AUTHORITY, new TreeMap<>()));
-                    connector.meetKeeper(1, new Nearness("s1", RateClass.EDGE));
-                    return answers(connector, question) + answers(connector, question);
+                    connector.on(
+                            new Gossip.NeighboursChanged(
+                                    "s0", RateClass.AUTHORITY, new TreeMap<>()));
+                    connector.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
+                    return responses(connector, request) + responses(connector, request);
                 };
 
-        assertThat(IntStream.generate(byANewTunnel).limit(80).sum()).isBetween(80 * 4, 80 * 12);
+        assertThat(IntStream.generate(afterReconnect).limit(80).sum()).isBetween(80 * 4, 80 * 12);
     }
 
     @Test
-    void whoHasNothingGetsAllTwiceAsFastAsItGoes() {
-        int held = 1_280;
-        var connector = holding(held);
-        int ticks = 1 + held * (900 + 200) / GossipSettings.DEFAULT.budgetBytes();
+    void allowsTwoFullSyncsAtFullSpeed() {
+        int stored = 1_280;
+        var connector = connectorWith(stored);
+        int ticks = 1 + stored * (900 + 200) / GossipSettings.DEFAULT.budgetBytes();
 
         for (int time = 0; time < 2; time++) {
             var effects =
                     new ArrayList<>(
-                            connector.receive(Lone.peer(1), new Digests(null, null, List.of())));
+                            connector.receive(
+                                    TestGossip.peer(1), new Digests(null, null, List.of())));
             IntStream.range(0, ticks + 2).forEach(_ -> effects.addAll(connector.tick()));
-            assertThat(pushes(effects)).isEqualTo(held);
+            assertThat(pushes(effects)).isEqualTo(stored);
         }
     }
 
     /**
-     * Returns a connector with the given number of datagram-sized records, and an edge neighbour that subscribes to them.
+     * Returns a connector with the given number of datagram-sized records, and an edge neighbour
+     * that subscribes to them.
      */
-    private static Lone holding(int records) {
-        var connector = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+    private static TestGossip connectorWith(int records) {
+        var connector = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
         connector.on(
                 new Gossip.Published(
                         IntStream.range(0, records)
-                                .mapToObj(i -> Lone.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
+                                .mapToObj(i ->
+                                        TestGossip.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
                                 .toList()));
-        connector.meetKeeper(1, new Nearness("s1", RateClass.EDGE));
+        connector.addSubscriber(1, new NeighbourInfo("s1", RateClass.EDGE));
         return connector;
     }
 
     /**
-     * Sends as many requests in one tick as an edge may send while catching up, and returns the number of push messages in response.
+     * Sends as many requests in one tick as an edge may send while catching up, and returns the
+     * number of push messages in response.
      */
-    private static int answers(Lone connector, GossipMessage question) {
+    private static int responses(TestGossip connector, GossipMessage request) {
         var effects = new ArrayList<>(connector.tick());
         for (int i = 0; i < FloodLimits.PEAK_SEND.tokens() / 2; i++) {
-            effects.addAll(connector.receive(Lone.peer(1), question));
+            effects.addAll(connector.receive(TestGossip.peer(1), request));
         }
         return pushes(effects);
     }
@@ -197,125 +207,152 @@ class FloodTest {
     }
 
     @Test
-    void anEdgeNeverSendsAHubWhatThatTakesForAFlood() {
-        var edge = new Lone(Subscriptions.of(List.of(Lone.FABRIC)), GossipSettings.DEFAULT, 1);
-        edge.meetKeeper(1, HUB);
+    void edgeStaysBelowFloodLimitOfCloudNode() {
+        var edge =
+                new TestGossip(
+                        Subscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+        edge.addSubscriber(1, AUTHORITY_INFO);
 
         assertSendsNoFlood(edge);
     }
 
     @Test
-    void norDoesACloudAgent() {
-        var agent = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
-        agent.meetKeeper(1, HUB);
+    void cloudAgentStaysBelowFloodLimitOfCloudNode() {
+        var agent = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        agent.addSubscriber(1, AUTHORITY_INFO);
         agent.on(
-                new Gossip.Neighbours(
-                        "s0", RateClass.AGENT, new TreeMap<>(Map.of(Lone.peer(1), HUB))));
+                new Gossip.NeighboursChanged(
+                        "s0",
+                        RateClass.AGENT,
+                        new TreeMap<>(Map.of(TestGossip.peer(1), AUTHORITY_INFO))));
 
         assertSendsNoFlood(agent);
     }
 
     @Test
-    void aCloudAgentRepeatsNothingButRevocationsFromOneHubToAnother() {
-        var agent = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
-        agent.meetKeeper(1, HUB);
-        agent.meetKeeper(2, HUB);
-        var hubs = new TreeMap<>(Map.of(Lone.peer(1), HUB, Lone.peer(2), HUB));
-        agent.on(new Gossip.Neighbours("s0", RateClass.AGENT, hubs));
-        var news = Lone.record(1, 1);
-        var revocation = Lone.record(1, "gone", 1, RecordType.REVOCATION, 100);
+    void cloudAgentForwardsOnlyRevocationsBetweenCloudNodes() {
+        var agent = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        agent.addSubscriber(1, AUTHORITY_INFO);
+        agent.addSubscriber(2, AUTHORITY_INFO);
+        var cloudNodes =
+                new TreeMap<>(
+                        Map.of(
+                                TestGossip.peer(1),
+                                AUTHORITY_INFO,
+                                TestGossip.peer(2),
+                                AUTHORITY_INFO));
+        agent.on(new Gossip.NeighboursChanged("s0", RateClass.AGENT, cloudNodes));
+        var update = TestGossip.record(1, 1);
+        var revocation = TestGossip.record(1, "gone", 1, RecordType.REVOCATION, 100);
 
-        assertThat(Lone.receiversOf(news, agent.push(Lone.peer(1), news))).isEmpty();
-        assertThat(Lone.receiversOf(revocation, agent.push(Lone.peer(1), revocation)))
-                .containsExactly(Lone.peer(2));
+        assertThat(TestGossip.receiversOf(update, agent.push(TestGossip.peer(1), update)))
+                .isEmpty();
+        assertThat(TestGossip.receiversOf(revocation, agent.push(TestGossip.peer(1), revocation)))
+                .containsExactly(TestGossip.peer(2));
     }
 
     @Test
-    void aConnectorRepeatsSingleNewsAndKeepsRoomForItsOwn() {
-        var connector = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
-        connector.meetKeeper(1, HUB);
-        connector.meetKeeper(2, HUB);
+    void connectorLimitsForwardingToKeepBudgetForOwnRecords() {
+        var connector = new TestGossip(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
+        connector.addSubscriber(1, AUTHORITY_INFO);
+        connector.addSubscriber(2, AUTHORITY_INFO);
         connector.on(
-                new Gossip.Neighbours(
+                new Gossip.NeighboursChanged(
                         "s0",
                         RateClass.CONNECTOR,
-                        new TreeMap<>(Map.of(Lone.peer(1), HUB, Lone.peer(2), HUB))));
+                        new TreeMap<>(
+                                Map.of(
+                                        TestGossip.peer(1),
+                                        AUTHORITY_INFO,
+                                        TestGossip.peer(2),
+                                        AUTHORITY_INFO))));
 
         assertThat(
                         IntStream.range(0, 1_000)
-                                .map(i -> pushes(connector.push(Lone.peer(1), Lone.record(1, i))))
+                                .map(i ->
+                                        pushes(
+                                                connector.push(
+                                                        TestGossip.peer(1),
+                                                        TestGossip.record(1, i))))
                                 .sum())
                 .isBetween(16, FloodLimits.PEAK_SEND.burst() / 2);
-        var own = Lone.record(0, 1);
-        assertThat(Lone.receiversOf(own, connector.on(new Gossip.Published(List.of(own)))))
-                .contains(Lone.peer(2));
+        var own = TestGossip.record(0, 1);
+        assertThat(TestGossip.receiversOf(own, connector.on(new Gossip.Published(List.of(own)))))
+                .contains(TestGossip.peer(2));
     }
 
     @Test
-    void deadRecordsCostFewSignatures() {
-        var connector = holding(1);
-        var dead = Lone.record(2, 1);
-        connector.on(new Gossip.Buried(List.of(), dead::equals));
-        Supplier<List<Refusal>> flood =
+    void limitsSignatureChecksForGarbageRecords() {
+        var connector = connectorWith(1);
+        var garbage = TestGossip.record(2, 1);
+        connector.on(new Gossip.GarbageFound(List.of(), garbage::equals));
+        Supplier<List<RejectionReason>> flood =
                 () ->
-                        Lone.refusals(
+                        TestGossip.rejections(
                                 connector.push(
-                                        Lone.peer(1),
-                                        Collections.nCopies(1_000, dead)
+                                        TestGossip.peer(1),
+                                        Collections.nCopies(1_000, garbage)
                                                 .toArray(SignedRecord[]::new)));
 
         assertThat(flood.get())
-                .filteredOn(Refusal.DEAD::equals)
+                .filteredOn(RejectionReason.DELETED::equals)
                 .hasSize(FloodLimits.OBSOLETE_RECORDS.burst());
         connector.tick();
         assertThat(flood.get())
-                .filteredOn(Refusal.DEAD::equals)
+                .filteredOn(RejectionReason.DELETED::equals)
                 .hasSize(FloodLimits.OBSOLETE_RECORDS.tokens() / 2);
     }
 
     @Test
-    void anEdgeRepeatsAHubsFirstServicesAndNotItsThousands() {
-        var shelf = Scope.OfService.SHELVES.getFirst();
-        var edge = new Lone(Subscriptions.of(List.of(shelf)), GossipSettings.DEFAULT, 1);
-        edge.meetKeeper(1, HUB);
-        edge.meet(2, new Nearness("s0", RateClass.EDGE));
-        edge.receive(Lone.peer(2), Lone.interests(shelf));
-        IntPredicate isRepeated =
+    void edgeForwardsOnlyLimitedBurstOfServiceRecords() {
+        var shard = Scope.OfService.SHARDS.getFirst();
+        var edge = new TestGossip(Subscriptions.of(List.of(shard)), GossipSettings.DEFAULT, 1);
+        edge.addSubscriber(1, AUTHORITY_INFO);
+        edge.addNeighbour(2, new NeighbourInfo("s0", RateClass.EDGE));
+        edge.receive(TestGossip.peer(2), TestGossip.interests(shard));
+        IntPredicate isForwarded =
                 number -> {
                     var service =
-                            Lone.record(
-                                    shelf, 1, Lone.peer(number), 1, RecordType.SERVICE_SPEC, 100);
-                    return !Lone.receiversOf(service, edge.push(Lone.peer(1), service)).isEmpty();
+                            TestGossip.record(
+                                    shard,
+                                    1,
+                                    TestGossip.peer(number),
+                                    1,
+                                    RecordType.SERVICE_SPEC,
+                                    100);
+                    return !TestGossip.receiversOf(service, edge.push(TestGossip.peer(1), service))
+                            .isEmpty();
                 };
         IntStream.range(0, 1_000).forEach(_ -> edge.tick());
 
-        assertThat(IntStream.range(0, 1_000).filter(isRepeated))
+        assertThat(IntStream.range(0, 1_000).filter(isForwarded))
                 .hasSize(FloodLimits.SERVICE_PUSH.burst());
         edge.tick();
-        assertThat(isRepeated).accepts(1_000);
+        assertThat(isForwarded).accepts(1_000);
     }
 
     @Test
-    void aFewNewScopesAreSentUnaskedAndManyAreNot() {
-        hub.meetKeeper(2, new Nearness("s2", RateClass.EDGE));
-        IntFunction<List<Gossip.Effect>> keeps =
+    void pushesNewlySubscribedScopesOnlyWhenFew() {
+        cloudNode.addSubscriber(2, new NeighbourInfo("s2", RateClass.EDGE));
+        IntFunction<List<Gossip.Effect>> subscribe =
                 nodes ->
-                        hub.receive(
-                                Lone.peer(2),
-                                Lone.interests(
+                        cloudNode.receive(
+                                TestGossip.peer(2),
+                                TestGossip.interests(
                                         IntStream.range(0, nodes)
                                                 .mapToObj(node -> record(node).scope())
                                                 .toArray(Scope[]::new)));
 
-        assertThat(Lone.receiversOf(record(0), keeps.apply(1))).containsExactly(Lone.peer(2));
-        assertThat(Lone.receiversOf(record(0), keeps.apply(2))).isEmpty();
-        assertThat(Lone.receiversOf(record(50), keeps.apply(100))).isEmpty();
+        assertThat(TestGossip.receiversOf(record(0), subscribe.apply(1)))
+                .containsExactly(TestGossip.peer(2));
+        assertThat(TestGossip.receiversOf(record(0), subscribe.apply(2))).isEmpty();
+        assertThat(TestGossip.receiversOf(record(50), subscribe.apply(100))).isEmpty();
     }
 
-    private static void assertSendsNoFlood(Lone node) {
+    private static void assertSendsNoFlood(TestGossip node) {
         var large =
                 IntStream.range(0, 60)
-                        .mapToObj(i -> Lone.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
+                        .mapToObj(i -> TestGossip.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
                         .toList();
         node.on(new Gossip.Published(large));
         int seconds = 300;
@@ -326,8 +363,8 @@ class FloodTest {
                     Stream.of(
                                     node.tick(),
                                     node.receive(
-                                            Lone.peer(1),
-                                            new Listing(Lone.FABRIC, null, null, List.of())))
+                                            TestGossip.peer(1),
+                                            new Listing(TestGossip.FABRIC, null, null, List.of())))
                             .flatMap(List::stream)
                             .filter(Gossip.Send.class::isInstance)
                             .count();
@@ -342,28 +379,30 @@ class FloodTest {
         assertThat(sent).isBetween(allowed * 9 / 10, allowed + 1);
     }
 
-    /**
-     * Sends the flood for one tick and returns the number of messages that were processed.
-     */
+    /** Sends the flood for one tick and returns the number of messages that were processed. */
     private int send(Flood flood, int tick) {
-        hub.tick();
-        int heeded = 0;
+        cloudNode.tick();
+        int processed = 0;
         for (int i = 0; i < MESSAGES; i++) {
             var message = flood.message().apply(tick * MESSAGES + i);
-            var effects = hub.receive(Lone.peer(1), message);
-            boolean putOff = message instanceof Buckets && effects.isEmpty();
-            heeded += putOff || Lone.refusals(effects).contains(Refusal.RATE) ? 0 : 1;
+            var effects = cloudNode.receive(TestGossip.peer(1), message);
+            boolean deferred = message instanceof Buckets && effects.isEmpty();
+            processed +=
+                    deferred || TestGossip.rejections(effects).contains(RejectionReason.RATE)
+                            ? 0
+                            : 1;
         }
-        return heeded;
+        return processed;
     }
 
     private static SignedRecord record(int node) {
-        var subject = Lone.peer(node);
-        return Lone.record(new Scope.OfNode(subject), 2, subject, 1, RecordType.ENDPOINT, 200);
+        var subject = TestGossip.peer(node);
+        return TestGossip.record(
+                new Scope.OfNode(subject), 2, subject, 1, RecordType.ENDPOINT, 200);
     }
 
     private static GossipMessage interests(int number) {
-        return Lone.interests(new Scope.Site("s" + number));
+        return TestGossip.interests(new Scope.Site("s" + number));
     }
 
     private static Bytes everyOther(int number) {

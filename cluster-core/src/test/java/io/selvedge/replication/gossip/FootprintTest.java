@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures the heap used by the record index of an edge in a Community of 100 nodes, with the record bodies on disk.
+ * Measures the heap used by the record index of an edge in a Community of 100 nodes, with the
+ * record bodies on disk.
  */
 @Tag("slow")
 class FootprintTest {
@@ -30,48 +31,44 @@ class FootprintTest {
 
     @Test
     void tenThousandEdgesFitInTwoGigabytes() {
-        settled(); // Load the classes first, so that they are not measured.
+        indexedSet(); // Load the classes first, so that they are not measured.
         var sets = new ArrayList<RecordSet>();
-        long before = used();
+        long before = heapUsed();
         for (int i = 0; i < SETS; i++) {
-            sets.add(settled());
+            sets.add(indexedSet());
         }
-        long each = (used() - before) / SETS;
+        long bytesPerSet = (heapUsed() - before) / SETS;
 
-        assertThat(each).as("bytes per record set").isBetween(10_000L, BYTES_MAX);
+        assertThat(bytesPerSet).as("bytes per record set").isBetween(10_000L, BYTES_MAX);
         assertThat(sets).allMatch(set -> set.size() == RECORDS);
     }
 
-    /**
-     * Returns a record set with all scope digests cached, as they are after the first summary.
-     */
-    private static RecordSet settled() {
+    /** Returns a record set with all scope digests cached, as they are after the first summary. */
+    private static RecordSet indexedSet() {
         var set = new RecordSet((Bytes _) -> null);
         for (int i = 0; i < RECORDS; i++) {
             set.merge(record(i));
         }
-        set.settle();
+        set.evictBodies();
         set.scopes().forEach(set::digest);
         return set;
     }
 
-    /**
-     * Returns a record that shares no objects with other records.
-     */
+    /** Returns a record that shares no objects with other records. */
     private static SignedRecord record(int number) {
-        var node = Lone.peer(number % SCOPES);
+        var node = TestGossip.peer(number % SCOPES);
         var header =
                 new Header(
                         RecordType.ENDPOINT,
-                        Lone.peer(number),
-                        Lone.writer(number % SCOPES),
+                        TestGossip.peer(number),
+                        TestGossip.writer(number % SCOPES),
                         new Scope.OfNode(node),
                         new Version(0, number));
         return new SignedRecord(
                 header, RecordCodec.body(header, Bytes.of(new byte[200])), UNSIGNED);
     }
 
-    private static long used() {
+    private static long heapUsed() {
         var memory = ManagementFactory.getMemoryMXBean();
         for (int i = 0; i < 3; i++) {
             memory.gc();

@@ -25,7 +25,7 @@ import net.jqwik.api.Property;
  * Simulates gossip on a faulty network, and checks that all nodes converge after the faults stop.
  */
 class GossipSimulation {
-    private static final Duration HEALED_MAX = Duration.ofSeconds(60);
+    private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(60);
 
     private static final List<Scope> SCOPES =
             List.of(
@@ -38,43 +38,44 @@ class GossipSimulation {
     private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
 
     @Property(tries = 100)
-    void nodesAgreeOnceFaultsStop(@ForAll long seed) {
+    void nodesConvergeAfterFaultsStop(@ForAll long seed) {
         var random = new Random(seed);
-        var world = new GossipWorld(seed, _ -> true);
-        var connector = world.add(Subscriptions.ALL);
+        var network = new GossipNetwork(seed, _ -> true);
+        var connector = network.add(Subscriptions.ALL);
         int size = 3 + random.nextInt(10);
-        while (world.nodes.size() < size) {
-            world.add(subscriptions(random)).site = "s" + random.nextInt(3);
+        while (network.nodes.size() < size) {
+            network.add(subscriptions(random)).site = "s" + random.nextInt(3);
         }
-        world.nodes.stream().skip(1).forEach(node -> world.link(connector, node));
-        world.faulty(true);
+        network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
+        network.faulty(true);
         for (int second = 0; second < 20; second++) {
-            disturb(world, random, second);
-            world.run(Duration.ofSeconds(1));
+            disturb(network, random, second);
+            network.run(Duration.ofSeconds(1));
         }
 
-        world.faulty(false);
-        world.nodes.stream().skip(1).forEach(node -> world.link(connector, node));
+        network.faulty(false);
+        network.nodes.stream().skip(1).forEach(node -> network.link(connector, node));
 
         var waited = Duration.ZERO;
-        while (!world.converged() && waited.compareTo(HEALED_MAX) < 0) {
-            world.run(Duration.ofSeconds(1));
+        while (!network.converged() && waited.compareTo(CONVERGENCE_TIMEOUT) < 0) {
+            network.run(Duration.ofSeconds(1));
             waited = waited.plusSeconds(1);
         }
-        assertThat(world.converged()).as("seed %d, %d nodes", seed, size).isTrue();
-        for (var node : world.nodes) {
-            assertThat(node.gossip.records().scopes()).allMatch(node::keeps);
+        assertThat(network.converged()).as("seed %d, %d nodes", seed, size).isTrue();
+        for (var node : network.nodes) {
+            assertThat(node.gossip.records().scopes()).allMatch(node::subscribesTo);
             var replayed = new RecordSet(node.stored);
-            assertThat(GossipWorld.all(node)).allMatch(replayed.records()::contains);
+            assertThat(GossipNetwork.all(node)).allMatch(replayed.records()::contains);
         }
     }
 
     /**
-     * Publishes random records, sometimes with an equivocation, and connects or disconnects a random pair of nodes.
+     * Publishes random records, sometimes with an equivocation, and connects or disconnects a
+     * random pair of nodes.
      */
-    private static void disturb(GossipWorld world, Random random, int version) {
+    private static void disturb(GossipNetwork network, Random random, int version) {
         for (int i = 0; i < 3; i++) {
-            var node = any(world, random);
+            var node = any(network, random);
             var scopes = node.subscriptions.all() ? SCOPES : node.subscriptions.scopes();
             var scope = List.copyOf(scopes).get(random.nextInt(scopes.size()));
             int size = random.nextInt(10) == 0 ? 3_000 : random.nextInt(200);
@@ -83,17 +84,17 @@ class GossipSimulation {
                 node.publish(record(node, scope, random.nextInt(3), version, size, random));
             }
         }
-        var a = any(world, random);
-        var b = any(world, random);
+        var a = any(network, random);
+        var b = any(network, random);
         if (a != b && random.nextBoolean()) {
-            world.link(a, b);
+            network.link(a, b);
         } else if (a != b) {
-            world.unlink(a, b);
+            network.unlink(a, b);
         }
     }
 
     private static SignedRecord record(
-            GossipWorld.Node node, Scope scope, int slot, int version, int size, Random random) {
+            GossipNetwork.Node node, Scope scope, int slot, int version, int size, Random random) {
         byte[] payload = new byte[size];
         random.nextBytes(payload);
         var header =
@@ -115,7 +116,7 @@ class GossipSimulation {
         return Subscriptions.of(scopes);
     }
 
-    private static GossipWorld.Node any(GossipWorld world, Random random) {
-        return world.nodes.get(random.nextInt(world.nodes.size()));
+    private static GossipNetwork.Node any(GossipNetwork network, Random random) {
+        return network.nodes.get(random.nextInt(network.nodes.size()));
     }
 }

@@ -40,76 +40,76 @@ class GossipTest {
     private static final GossipMessage ANNOUNCE_ALL =
             new GossipMessage.Interests(true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY);
 
-    private final GossipWorld world = new GossipWorld(1, new RecordVerifier());
+    private final GossipNetwork network = new GossipNetwork(1, new RecordVerifier());
 
     @Test
-    void aChangeReachesALineOfNodesWithoutAnyTick() {
-        var line = new ArrayList<GossipWorld.Node>();
+    void propagatesChangeAlongChainWithoutTicks() {
+        var line = new ArrayList<GossipNetwork.Node>();
         for (int i = 0; i < 8; i++) {
-            line.add(world.addWithoutTicks(Subscriptions.ALL));
+            line.add(network.addWithoutTicks(Subscriptions.ALL));
         }
         for (int i = 1; i < 8; i++) {
-            world.link(line.get(i - 1), line.get(i));
+            network.link(line.get(i - 1), line.get(i));
         }
-        world.run(UNTIL_QUIET);
+        network.run(UNTIL_QUIET);
 
         var record = record(line.getFirst(), FABRIC, 1);
         line.getFirst().publish(record);
-        world.run(UNTIL_QUIET);
+        network.run(UNTIL_QUIET);
 
         assertThat(line).allMatch(node -> node.gossip.records().records().contains(record));
     }
 
     @Test
-    void aConvergedPairSendsOnlySummaries() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.of(List.of(FABRIC)));
+    void convergedNodesSendOnlySummaries() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.of(List.of(FABRIC)));
         for (int i = 1; i < 100; i++) {
             a.publish(endpoint(a, FABRIC, "n" + i, i));
         }
-        world.link(a, b);
-        world.run(Duration.ofSeconds(5));
-        assertThat(world.converged()).isTrue();
+        network.link(a, b);
+        network.run(Duration.ofSeconds(5));
+        assertThat(network.converged()).isTrue();
 
-        world.sent.clear();
-        world.run(Duration.ofSeconds(20));
+        network.sent.clear();
+        network.run(Duration.ofSeconds(20));
 
-        assertThat(world.sent)
+        assertThat(network.sent)
                 .hasSizeBetween(40, 82)
                 .allMatch(message ->
                         message instanceof GossipMessage.Summary
                                 || message instanceof GossipMessage.Agreed);
-        assertThat(a.gossip.agrees() && b.gossip.agrees()).isTrue();
+        assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
     }
 
     @Test
-    void whatIsNotSubscribedToIsNeitherSentNorKept() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.of(List.of(FABRIC)));
-        world.link(a, b);
+    void neitherSendsNorStoresUnsubscribedScopes() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        network.link(a, b);
         a.publish(record(a, SITE, 1));
-        world.run(Duration.ofSeconds(5));
-        assertThat(world.sent).noneMatch(GossipMessage.Push.class::isInstance);
+        network.run(Duration.ofSeconds(5));
+        assertThat(network.sent).noneMatch(GossipMessage.Push.class::isInstance);
 
         var pushed = new GossipMessage.Push(List.of(record(a, SITE, 1).bytes()));
         b.on(new Gossip.Received(a.id, pushed));
 
         assertThat(b.gossip.records().size()).isZero();
-        assertThat(world.refused.getLast().reason()).isEqualTo(Refusal.NOT_KEPT_HERE);
+        assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_SUBSCRIBED);
     }
 
     @Test
-    void subscriptionsThatGrowFetchAndThatShrinkDropAllButOwnScopes() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.of(List.of(FABRIC)));
-        world.link(a, b);
+    void fetchesAddedScopesAndDropsRemovedScopesExceptOwn() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.of(List.of(FABRIC)));
+        network.link(a, b);
         var theirs = record(a, SITE, 1);
         var own = record(b, FABRIC, 1);
         a.publish(theirs);
         b.publish(own);
 
         b.subscribe(Subscriptions.of(List.of(FABRIC, SITE)));
-        world.run(UNTIL_QUIET);
+        network.run(UNTIL_QUIET);
         assertThat(b.gossip.records().records()).containsExactlyInAnyOrder(own, theirs);
 
         b.subscribe(Subscriptions.NONE);
@@ -118,54 +118,55 @@ class GossipTest {
     }
 
     @Test
-    void aNodeThatLostItsDiskHearsHowFarItWas() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
-        var former = record(b, FABRIC, 41);
-        a.publish(former);
+    void learnsOwnHighestVersionAfterDiskLoss() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
+        var previous = record(b, FABRIC, 41);
+        a.publish(previous);
         b.publish(record(b, FABRIC, 1));
-        world.link(a, b);
-        world.run(Duration.ofSeconds(3));
+        network.link(a, b);
+        network.run(Duration.ofSeconds(3));
 
-        assertThat(b.ahead).containsExactly(new Gossip.SelfAhead(b.signer.key(), former.version()));
+        assertThat(b.ahead)
+                .containsExactly(new Gossip.OwnVersionConflict(b.signer.key(), previous.version()));
 
         var above = record(b, FABRIC, 42);
         b.publish(above);
-        world.run(UNTIL_QUIET);
+        network.run(UNTIL_QUIET);
         assertThat(a.gossip.records().records()).containsExactly(above);
         assertThat(b.ahead).hasSize(1);
     }
 
     @Test
-    void aProofOfEquivocationSpreadsUntilAHigherVersion() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
-        var c = world.add(Subscriptions.ALL);
-        var twin = TestKeys.signer(9);
-        a.publish(endpoint(twin, FABRIC, "n9", 1, 500));
-        c.publish(endpoint(twin, FABRIC, "n9", 1, 501));
-        world.link(a, b);
-        world.link(b, c);
-        world.run(Duration.ofSeconds(10));
+    void propagatesEquivocationUntilHigherVersionArrives() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
+        var c = network.add(Subscriptions.ALL);
+        var sharedSigner = TestKeys.signer(9);
+        a.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 500));
+        c.publish(endpoint(sharedSigner, FABRIC, "n9", 1, 501));
+        network.link(a, b);
+        network.link(b, c);
+        network.run(Duration.ofSeconds(10));
 
-        for (var node : world.nodes) {
+        for (var node : network.nodes) {
             assertThat(node.gossip.records().equivocations()).hasSize(1);
-            assertThat(node.gossip.records().statements()).isEmpty();
+            assertThat(node.gossip.records().decoded()).isEmpty();
         }
 
-        c.publish(endpoint(twin, FABRIC, "n9", 2, 501));
-        world.run(UNTIL_QUIET);
-        for (var node : world.nodes) {
+        c.publish(endpoint(sharedSigner, FABRIC, "n9", 2, 501));
+        network.run(UNTIL_QUIET);
+        for (var node : network.nodes) {
             assertThat(node.gossip.records().equivocations()).isEmpty();
-            assertThat(node.gossip.records().statements()).hasSize(1);
+            assertThat(node.gossip.records().decoded()).hasSize(1);
         }
     }
 
     @Test
-    void forgedAndMalformedRecordsAreRefusedAndTheRestIsTaken() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
-        world.link(a, b);
+    void rejectsForgedAndMalformedRecordsAndAcceptsOthers() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
+        network.link(a, b);
         var good = record(a, FABRIC, 1);
         var forged = RecordCodec.record(good.body(), Bytes.of(new byte[64]));
         var noise = Bytes.ofHex("ffff");
@@ -174,18 +175,18 @@ class GossipTest {
                 new Gossip.Received(
                         a.id, new GossipMessage.Push(List.of(noise, forged, good.bytes()))));
 
-        assertThat(world.refused)
-                .extracting(Gossip.Refused::reason)
-                .containsExactly(Refusal.MALFORMED, Refusal.BAD_SIGNATURE);
+        assertThat(network.rejected)
+                .extracting(Gossip.Rejected::reason)
+                .containsExactly(RejectionReason.MALFORMED, RejectionReason.BAD_SIGNATURE);
         assertThat(b.gossip.records().records()).containsExactly(good);
         assertThat(b.stored).containsExactly(good);
     }
 
     @Test
-    void aForgersRecordsAreSoonNotVerifiedAnyMore() {
+    void stopsVerifyingRecordsFromSenderOfForgeries() {
         var checked = new ArrayList<SignedRecord>();
         var counted =
-                new GossipWorld(
+                new GossipNetwork(
                         1,
                         record -> {
                             checked.add(record);
@@ -209,22 +210,22 @@ class GossipTest {
     }
 
     @Test
-    void aStrangersQuestionsAreNotAnswered() {
-        var a = world.add(Subscriptions.ALL);
+    void ignoresRequestsFromNonNeighbour() {
+        var a = network.add(Subscriptions.ALL);
         a.publish(record(a, FABRIC, 1));
-        var stranger = new Subject("beijing", "outsider");
+        var outsider = new Subject("beijing", "outsider");
 
         a.on(
                 new Gossip.Received(
-                        stranger, new GossipMessage.Listing(FABRIC, null, null, List.of())));
+                        outsider, new GossipMessage.Listing(FABRIC, null, null, List.of())));
 
-        assertThat(world.sent).isEmpty();
-        assertThat(world.refused.getLast().reason()).isEqualTo(Refusal.NOT_A_NEIGHBOUR);
+        assertThat(network.sent).isEmpty();
+        assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_A_NEIGHBOUR);
     }
 
     @Test
-    void aNeighbourGetsItsBudgetATickAndTheMostUrgentFirst() {
-        var gossip = small(settings(4_096, 1 << 20));
+    void pushesUrgentRecordsFirstWithinBudgetPerTick() {
+        var gossip = newGossip(settings(4_096, 1 << 20));
         var signer = TestKeys.signer(0);
         var records = new ArrayList<SignedRecord>();
         for (int i = 1; i <= 40; i++) {
@@ -250,19 +251,19 @@ class GossipTest {
     }
 
     @Test
-    void aBabblerCostsNoMoreThanItsBudget() {
-        var gossip = small(settings(8, 1 << 20));
+    void limitsResponsesToFloodingNeighbour() {
+        var gossip = newGossip(settings(8, 1 << 20));
         var signer = TestKeys.signer(0);
         on(gossip, new Gossip.Received(PEER, ANNOUNCE_ALL), 0);
         for (int i = 1; i <= 40; i++) {
             on(gossip, new Gossip.Published(List.of(endpoint(signer, FABRIC, "n" + i, i, 500))), 0);
         }
         var wrong = new GossipMessage.ScopeDigest(FABRIC, Bytes.of(new byte[16]));
-        var asking = new GossipMessage.Digests(null, null, List.of(wrong));
+        var request = new GossipMessage.Digests(null, null, List.of(wrong));
         long answered = 0;
         for (int i = 0; i < 1_000; i++) {
             answered +=
-                    on(gossip, new Gossip.Received(PEER, asking), 1).stream()
+                    on(gossip, new Gossip.Received(PEER, request), 1).stream()
                             .filter(Gossip.Send.class::isInstance)
                             .count();
         }
@@ -273,14 +274,14 @@ class GossipTest {
         var announcing = new GossipMessage.Interests(false, whole, null, null, many);
         assertThat(on(gossip, new Gossip.Received(PEER, announcing), 60_000))
                 .anyMatch(effect ->
-                        effect instanceof Gossip.Refused refused
-                                && refused.reason() == Refusal.FULL);
+                        effect instanceof Gossip.Rejected rejected
+                                && rejected.reason() == RejectionReason.FULL);
     }
 
     @Test
-    void aFullStoreTakesNewVersionsAndNoNewSlots() {
-        var gossip = small(settings(8, 200));
-        on(gossip, new Gossip.Quoted(_ -> Quota.ofHub(10_000)), 0);
+    void fullStoreAcceptsNewVersionsButNoNewSlots() {
+        var gossip = newGossip(settings(8, 200));
+        on(gossip, new Gossip.QuotasChanged(_ -> Quota.forCloudNode(10_000)), 0);
         var signer = TestKeys.signer(1);
 
         push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
@@ -292,8 +293,8 @@ class GossipTest {
     }
 
     @Test
-    void whatAnAuthoritySaysFindsRoomInAFullStore() {
-        var gossip = small(settings(8, 200));
+    void fullStoreAcceptsAuthorityRecords() {
+        var gossip = newGossip(settings(8, 200));
         var signer = TestKeys.signer(1);
 
         push(gossip, endpoint(signer, FABRIC, "n1", 1, 500));
@@ -303,11 +304,11 @@ class GossipTest {
     }
 
     @Test
-    void aLargeRecordTravelsAlone() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
-        world.link(a, b);
-        world.run(UNTIL_QUIET);
+    void sendsLargeRecordInOwnDatagram() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
+        network.link(a, b);
+        network.run(UNTIL_QUIET);
         var large =
                 a.signer.sign(
                         new RecordType(99),
@@ -316,26 +317,35 @@ class GossipTest {
                         new Version(0, 5),
                         Bytes.of(new byte[16_000]));
         a.on(new Gossip.Published(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
-        world.run(UNTIL_QUIET);
+        network.run(UNTIL_QUIET);
 
         assertThat(b.gossip.records().size()).isEqualTo(3);
     }
 
-    private static GossipSettings settings(int waitingMax, long heldBytesMax) {
+    private static GossipSettings settings(int maxQueuedSlots, long maxStoredBytes) {
         return new GossipSettings(
-                Duration.ofSeconds(1), 4_000, 1 << 20, waitingMax, 16, heldBytesMax, 4, 2, 16);
+                Duration.ofSeconds(1),
+                4_000,
+                1 << 20,
+                maxQueuedSlots,
+                16,
+                maxStoredBytes,
+                4,
+                2,
+                16);
     }
 
-    private static Gossip small(GossipSettings settings) {
+    private static Gossip newGossip(GossipSettings settings) {
         Set<RecordKey> own = Set.of(TestKeys.signer(0).key());
         var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
         on(gossip, new Gossip.Subscribed(Subscriptions.ALL), 0);
-        var near = new Gossip.Nearness("plant-b", RateClass.EDGE);
+        var near = new Gossip.NeighbourInfo("plant-b", RateClass.EDGE);
         on(
                 gossip,
-                new Gossip.Neighbours("plant-a", RateClass.EDGE, new TreeMap<>(Map.of(PEER, near))),
+                new Gossip.NeighboursChanged(
+                        "plant-a", RateClass.EDGE, new TreeMap<>(Map.of(PEER, near))),
                 0);
-        on(gossip, new Gossip.Quoted(_ -> Quota.AUTHORITY), 0);
+        on(gossip, new Gossip.QuotasChanged(_ -> Quota.AUTHORITY), 0);
         return gossip;
     }
 
@@ -357,12 +367,12 @@ class GossipTest {
         return records;
     }
 
-    private static SignedRecord record(GossipWorld.Node node, Scope scope, int version) {
+    private static SignedRecord record(GossipNetwork.Node node, Scope scope, int version) {
         return endpoint(node, scope, node.id.uid(), version);
     }
 
     private static SignedRecord endpoint(
-            GossipWorld.Node node, Scope scope, String uid, int version) {
+            GossipNetwork.Node node, Scope scope, String uid, int version) {
         return endpoint(node.signer, scope, uid, version, 500);
     }
 

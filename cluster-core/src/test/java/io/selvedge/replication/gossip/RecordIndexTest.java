@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which parts of a record set stay on the heap and which are read from disk.
- */
+/** Tests which parts of a record set stay on the heap and which are read from disk. */
 class RecordIndexTest {
     private final Map<Bytes, SignedRecord> disk = new HashMap<>();
     private final List<Bytes> read = new ArrayList<>();
@@ -28,14 +26,14 @@ class RecordIndexTest {
             });
 
     @Test
-    void bodiesAreReadFromDiskOnceSettled() {
-        var first = Lone.record(1, 1);
-        var second = Lone.record(2, 2);
+    void readsBodiesFromDiskAfterEviction() {
+        var first = TestGossip.record(1, 1);
+        var second = TestGossip.record(2, 2);
         merge(first, second);
         assertThat(set.records()).containsExactly(first, second);
         assertThat(read).isEmpty();
 
-        set.settle();
+        set.evictBodies();
 
         assertThat(set.records()).containsExactly(first, second);
         assertThat(set.records(first.slot())).containsExactly(first);
@@ -43,45 +41,46 @@ class RecordIndexTest {
     }
 
     @Test
-    void theIndexAnswersWithoutBodies() {
-        merge(Lone.record(1, 1), Lone.record(1, 7), Lone.record(2, 3));
-        var before = set.digest(Lone.FABRIC);
-        set.settle();
+    void answersIndexQueriesWithoutReadingBodies() {
+        merge(TestGossip.record(1, 1), TestGossip.record(1, 7), TestGossip.record(2, 3));
+        var before = set.digest(TestGossip.FABRIC);
+        set.evictBodies();
 
-        assertThat(set.highestOf(Lone.writer(1))).isEqualTo(new Version(0, 7));
-        assertThat(set.highestOf(Lone.writer(3))).isNull();
-        assertThat(set.share(Lone.writer(1)).records()).isEqualTo(2);
-        assertThat(set.digest(Lone.FABRIC)).isEqualTo(before);
-        assertThat(set.judge(Lone.record(1, 1))).isEqualTo(RecordSet.Merged.ALREADY_KNOWN);
+        assertThat(set.highestVersion(TestGossip.writer(1))).isEqualTo(new Version(0, 7));
+        assertThat(set.highestVersion(TestGossip.writer(3))).isNull();
+        assertThat(set.usage(TestGossip.writer(1)).records()).isEqualTo(2);
+        assertThat(set.digest(TestGossip.FABRIC)).isEqualTo(before);
+        assertThat(set.previewMerge(TestGossip.record(1, 1)))
+                .isEqualTo(RecordSet.MergeResult.ALREADY_KNOWN);
         assertThat(read).isEmpty();
 
-        assertThat(set.recordsOf(Lone.writer(2))).containsExactly(Lone.record(2, 3));
+        assertThat(set.recordsOf(TestGossip.writer(2))).containsExactly(TestGossip.record(2, 3));
         assertThat(read).hasSize(1);
     }
 
     @Test
-    void whatIsRemovedOrOutweighedCountsNoMore() {
+    void excludesRemovedAndSupersededRecordsFromUsage() {
         var old = endpoint(1, 500);
         var newer = endpoint(2, 700);
         merge(old, newer);
         assertThat(set.bytes()).isEqualTo(newer.size());
-        assertThat(set.share(Lone.writer(1)).bytes()).isEqualTo(newer.size());
-        set.settle();
+        assertThat(set.usage(TestGossip.writer(1)).bytes()).isEqualTo(newer.size());
+        set.evictBodies();
 
         assertThat(set.remove(old)).isFalse();
         assertThat(set.remove(newer)).isTrue();
 
-        assertThat(set.shares()).isEmpty();
+        assertThat(set.usages()).isEmpty();
         assertThat(set.scopes()).isEmpty();
-        assertThat(set.recordsOf(Lone.writer(1))).isEmpty();
+        assertThat(set.recordsOf(TestGossip.writer(1))).isEmpty();
     }
 
     @Test
-    void aBodyThatDoesNotRestIsAbsent() {
-        var record = Lone.record(1, 1);
+    void omitsRecordWhoseBodyIsMissingOnDisk() {
+        var record = TestGossip.record(1, 1);
         merge(record);
         disk.clear();
-        set.settle();
+        set.evictBodies();
 
         assertThat(set.records()).isEmpty();
         assertThat(set.size()).isEqualTo(1);
@@ -89,18 +88,18 @@ class RecordIndexTest {
     }
 
     @Test
-    void thousandsInOneScopeAreFoundBySlotAndByRange() {
+    void findsRecordsBySlotAndRangeInLargeScope() {
         var records = new ArrayList<SignedRecord>();
         for (int i = 0; i < 3_000; i++) {
-            records.add(Lone.record(1, i));
+            records.add(TestGossip.record(1, i));
         }
         records.forEach(set::merge);
 
-        var ranged = set.entries(Lone.FABRIC, null, records.get(7).slotHash());
+        var ranged = set.entries(TestGossip.FABRIC, null, records.get(7).slotHash());
         assertThat(ranged.getLast().slotHash()).isEqualTo(records.get(7).slotHash());
-        var rest = set.entries(Lone.FABRIC, records.get(7).slotHash(), null);
+        var rest = set.entries(TestGossip.FABRIC, records.get(7).slotHash(), null);
         assertThat(ranged.size() + rest.size()).isEqualTo(3_000);
-        assertThat(records).allMatch(each -> set.entry(Lone.FABRIC, each.slotHash()) != null);
+        assertThat(records).allMatch(each -> set.entry(TestGossip.FABRIC, each.slotHash()) != null);
     }
 
     private void merge(SignedRecord... records) {
@@ -111,6 +110,6 @@ class RecordIndexTest {
     }
 
     private static SignedRecord endpoint(int version, int size) {
-        return Lone.record(1, "n1", version, RecordType.ENDPOINT, size);
+        return TestGossip.record(1, "n1", version, RecordType.ENDPOINT, size);
     }
 }

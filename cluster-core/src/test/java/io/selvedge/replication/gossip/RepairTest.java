@@ -22,61 +22,62 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the number of messages and bytes that anti-entropy needs to find one difference among many equal records.
+ * Tests the number of messages and bytes that anti-entropy needs to find one difference among many
+ * equal records.
  */
 class RepairTest {
     private static final Scope LINE = new Scope.OfCommunity("line");
 
-    private final GossipWorld world = new GossipWorld(1, _ -> true);
+    private final GossipNetwork network = new GossipNetwork(1, _ -> true);
 
     @Test
-    void oneRecordAmongTwoThousandOfAScope() {
-        var a = world.add(Subscriptions.of(List.of(LINE)));
-        var b = world.add(Subscriptions.of(List.of(LINE)));
+    void repairsOneOfTwoThousandRecordsCheaply() {
+        var a = network.add(Subscriptions.of(List.of(LINE)));
+        var b = network.add(Subscriptions.of(List.of(LINE)));
         fill(2_000, _ -> LINE, a, b);
 
-        repairs(a, b, record(1_000, LINE, 2));
+        assertRepairs(a, b, record(1_000, LINE, 2));
 
-        assertThat(world.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(10);
+        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(10);
         assertThat(bytes()).isLessThan(8_000);
     }
 
     @Test
-    void oneScopeAmongFiveThousandOfTwoHubs() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
+    void repairsOneOfFiveThousandScopesCheaply() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
         fill(5_000, RepairTest::site, a, b);
 
-        repairs(a, b, record(77, site(77), 2));
+        assertRepairs(a, b, record(77, site(77), 2));
 
-        assertThat(world.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
+        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
         assertThat(bytes()).isLessThan(15_000);
     }
 
     @Test
-    void oneScopeThatTheOtherHubLacks() {
-        var a = world.add(Subscriptions.ALL);
-        var b = world.add(Subscriptions.ALL);
+    void repairsMissingScopeCheaply() {
+        var a = network.add(Subscriptions.ALL);
+        var b = network.add(Subscriptions.ALL);
         fill(5_000, RepairTest::site, a, b);
 
-        repairs(a, b, record(9_999, site(9_999), 1));
+        assertRepairs(a, b, record(9_999, site(9_999), 1));
 
-        assertThat(world.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
+        assertThat(network.sent.stream().filter(RepairTest::isNotIdle)).hasSizeLessThan(16);
     }
 
     @Test
-    void anEmptyNodeIsFilledByOneNeighbourWithoutAnyListing() {
-        var full = world.add(Subscriptions.ALL);
-        var empty = world.add(Subscriptions.of(sites(50)));
+    void fillsEmptyNodeWithoutListings() {
+        var full = network.add(Subscriptions.ALL);
+        var empty = network.add(Subscriptions.of(sites(50)));
         fill(50, RepairTest::site, full);
-        world.link(full, empty);
-        world.run(Duration.ofSeconds(3));
+        network.link(full, empty);
+        network.run(Duration.ofSeconds(3));
 
-        assertThat(world.converged()).isTrue();
+        assertThat(network.converged()).isTrue();
         assertThat(empty.gossip.records().size()).isEqualTo(50);
-        assertThat(world.sent).noneMatch(GossipMessage.Listing.class::isInstance);
+        assertThat(network.sent).noneMatch(GossipMessage.Listing.class::isInstance);
         long pushed =
-                world.sent.stream()
+                network.sent.stream()
                         .mapToLong(sent ->
                                 sent instanceof GossipMessage.Push(var records)
                                         ? records.size()
@@ -86,65 +87,66 @@ class RepairTest {
     }
 
     @Test
-    void interestsAreToldOnceAndChangesAlone() {
-        var hub = world.add(Subscriptions.ALL);
-        var edge = world.add(Subscriptions.of(sites(300)));
-        world.link(hub, edge);
-        world.run(Duration.ofSeconds(5));
+    void announcesInterestsOnceAndThenOnlyChanges() {
+        var cloudNode = network.add(Subscriptions.ALL);
+        var edge = network.add(Subscriptions.of(sites(300)));
+        network.link(cloudNode, edge);
+        network.run(Duration.ofSeconds(5));
         assertThat(interests().stream().mapToInt(RepairTest::count).sum()).isEqualTo(300);
 
-        world.sent.clear();
-        world.run(Duration.ofSeconds(20));
+        network.sent.clear();
+        network.run(Duration.ofSeconds(20));
         assertThat(interests()).isEmpty();
 
         edge.subscribe(Subscriptions.of(sites(301)));
-        world.run(Duration.ofSeconds(20));
-        assertThat(interests()).hasSize(1).allMatch(told -> count(told) == 1);
+        network.run(Duration.ofSeconds(20));
+        assertThat(interests()).hasSize(1).allMatch(message -> count(message) == 1);
 
-        hub.publish(record(300, site(300), 1));
-        world.run(Duration.ofMillis(200));
+        cloudNode.publish(record(300, site(300), 1));
+        network.run(Duration.ofMillis(200));
         assertThat(edge.gossip.records().size()).isEqualTo(1);
     }
 
     @Test
-    void aLostAnnouncementIsToldAgain() {
-        var hub = world.add(Subscriptions.ALL);
-        var edge = world.add(Subscriptions.of(sites(30)));
-        world.link(hub, edge);
-        world.run(Duration.ofSeconds(5));
-        world.cut(true);
+    void resendsLostInterests() {
+        var cloudNode = network.add(Subscriptions.ALL);
+        var edge = network.add(Subscriptions.of(sites(30)));
+        network.link(cloudNode, edge);
+        network.run(Duration.ofSeconds(5));
+        network.partitioned(true);
         edge.subscribe(Subscriptions.of(sites(60)));
-        hub.publish(record(50, site(50), 1));
-        world.run(Duration.ofSeconds(5));
+        cloudNode.publish(record(50, site(50), 1));
+        network.run(Duration.ofSeconds(5));
         assertThat(edge.gossip.records().size()).isZero();
 
-        world.cut(false);
-        world.run(Duration.ofSeconds(3));
+        network.partitioned(false);
+        network.run(Duration.ofSeconds(3));
 
         assertThat(edge.gossip.records().size()).isEqualTo(1);
     }
 
     /**
-     * Links two nodes that store the same records, publishes a record on one of them during a partition, and asserts that they converge afterwards.
+     * Links two nodes that store the same records, publishes a record on one of them during a
+     * partition, and asserts that they converge afterwards.
      */
-    private void repairs(GossipWorld.Node a, GossipWorld.Node b, SignedRecord record) {
-        world.link(a, b);
-        world.run(Duration.ofSeconds(5));
-        assertThat(world.converged()).isTrue();
-        world.cut(true);
+    private void assertRepairs(GossipNetwork.Node a, GossipNetwork.Node b, SignedRecord record) {
+        network.link(a, b);
+        network.run(Duration.ofSeconds(5));
+        assertThat(network.converged()).isTrue();
+        network.partitioned(true);
         a.publish(record);
-        world.run(Duration.ofSeconds(1));
-        world.cut(false);
-        world.sent.clear();
+        network.run(Duration.ofSeconds(1));
+        network.partitioned(false);
+        network.sent.clear();
 
-        world.run(Duration.ofSeconds(4));
+        network.run(Duration.ofSeconds(4));
 
-        assertThat(world.converged()).isTrue();
+        assertThat(network.converged()).isTrue();
         assertThat(b.gossip.records().records(record.slot())).containsExactly(record);
-        assertThat(a.gossip.agrees() && b.gossip.agrees()).isTrue();
+        assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
     }
 
-    private static void fill(int records, IntFunction<Scope> scope, GossipWorld.Node... nodes) {
+    private static void fill(int records, IntFunction<Scope> scope, GossipNetwork.Node... nodes) {
         var all = new ArrayList<SignedRecord>();
         for (int i = 0; i < records; i++) {
             all.add(record(i, scope.apply(i), 1));
@@ -160,20 +162,20 @@ class RepairTest {
     }
 
     private long bytes() {
-        return world.sent.stream()
+        return network.sent.stream()
                 .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
                 .sum();
     }
 
     private List<GossipMessage.Interests> interests() {
-        return world.sent.stream()
+        return network.sent.stream()
                 .filter(GossipMessage.Interests.class::isInstance)
                 .map(GossipMessage.Interests.class::cast)
                 .toList();
     }
 
-    private static int count(GossipMessage.Interests told) {
-        return told.hashes().size() / GossipMessage.SHORT_SIZE;
+    private static int count(GossipMessage.Interests message) {
+        return message.hashes().size() / GossipMessage.SHORT_SIZE;
     }
 
     private static Scope site(int number) {
@@ -193,7 +195,7 @@ class RepairTest {
                 new Header(
                         RecordType.ENDPOINT,
                         new Subject("beijing", "n" + number),
-                        Lone.writer(9),
+                        TestGossip.writer(9),
                         scope,
                         new Version(0, version));
         var body = RecordCodec.body(header, Bytes.of(new byte[100]));

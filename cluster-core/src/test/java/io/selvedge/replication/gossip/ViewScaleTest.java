@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import static io.selvedge.replication.gossip.Statements.FIRST;
-import static io.selvedge.replication.gossip.Statements.ROOT;
-import static io.selvedge.replication.gossip.Statements.granted;
-import static io.selvedge.replication.gossip.Statements.key;
-import static io.selvedge.replication.gossip.Statements.node;
-import static io.selvedge.replication.gossip.Statements.said;
-import static io.selvedge.replication.gossip.Statements.scope;
+import static io.selvedge.replication.gossip.TestRecords.FIRST;
+import static io.selvedge.replication.gossip.TestRecords.ROOT;
+import static io.selvedge.replication.gossip.TestRecords.granted;
+import static io.selvedge.replication.gossip.TestRecords.key;
+import static io.selvedge.replication.gossip.TestRecords.node;
+import static io.selvedge.replication.gossip.TestRecords.scope;
+import static io.selvedge.replication.gossip.TestRecords.writtenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -27,40 +27,41 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the memory that view updates allocate on a connector of 10,000 nodes. {@code ViewBenchmark} measures their duration.
+ * Tests the memory that view updates allocate on a connector of 10,000 nodes. {@code ViewBenchmark}
+ * measures their duration.
  */
 class ViewScaleTest {
     private static final int NODES = 10_000;
     private static final int CHANGES = 200;
 
     @Test
-    void aChangeOfOneNodeDoesNotReadTheRest() {
-        var statements = new ArrayList<>(List.of(Statements.trusted(FIRST)));
+    void updateOfOneNodeAllocatesFractionOfFullBuild() {
+        var records = new ArrayList<>(List.of(TestRecords.trusted(FIRST)));
         for (int node = 0; node < NODES; node++) {
-            statements.addAll(of(node, 1));
+            records.addAll(recordsOf(node, 1));
         }
         var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long start = memory.getCurrentThreadAllocatedBytes();
-        var view = View.of(statements, ROOT);
-        long whole = memory.getCurrentThreadAllocatedBytes() - start;
+        var view = View.of(records, ROOT);
+        long fullBuildBytes = memory.getCurrentThreadAllocatedBytes() - start;
         assertThat(view.grants()).hasSize(NODES);
 
         start = memory.getCurrentThreadAllocatedBytes();
         for (int node = 0; node < CHANGES; node++) {
-            view = view.update(Map.<Scope, List<DecodedRecord>>of(scope(node), of(node, 2)));
+            view = view.update(Map.<Scope, List<DecodedRecord>>of(scope(node), recordsOf(node, 2)));
         }
-        long one = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
+        long updateBytes = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
 
-        assertThat(one).isLessThan(whole / 10);
+        assertThat(updateBytes).isLessThan(fullBuildBytes / 10);
     }
 
-    private static List<DecodedRecord> of(int node, int sequence) {
+    private static List<DecodedRecord> recordsOf(int node, int sequence) {
         var underlay = IpAddress.of(new byte[] {10, 99, (byte) (node >> 8), (byte) node});
         var endpoint = new Payload.Endpoint(List.of(underlay), 500, "userspace", sequence);
         return List.of(
                 granted(FIRST, node, grant(node)),
-                said(key(node), node(node), scope(node), sequence, 0, endpoint),
-                said(
+                writtenBy(key(node), node(node), scope(node), sequence, 0, endpoint),
+                writtenBy(
                         key(0),
                         node(node),
                         scope(node),
@@ -70,20 +71,20 @@ class ViewScaleTest {
     }
 
     private static NodeGrant grant(int node) {
-        var like = Statements.grant(node, node, 0, node);
+        var template = TestRecords.grant(node, node, 0, node);
         var pods = new Cidr(Cidr.parse("10.128.0.0/9").address(16L * node), 28);
         return new NodeGrant(
-                like.name(),
-                like.roles(),
-                like.site(),
-                like.zone(),
-                like.region(),
+                template.name(),
+                template.roles(),
+                template.site(),
+                template.zone(),
+                template.region(),
                 Cidr.parse("100.64.0.0/10").address(node),
                 new TreeSet<>(List.of(pods)),
-                like.publicAddresses(),
-                like.communities(),
-                like.backbone(),
-                like.recordKey(),
-                like.ikeKey());
+                template.publicAddresses(),
+                template.communities(),
+                template.backbone(),
+                template.recordKey(),
+                template.ikeKey());
     }
 }

@@ -8,7 +8,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
 import java.util.ArrayList;
@@ -25,19 +25,18 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * Tests the algebraic properties of merging, using records whose slots and versions usually collide.
+ * Tests the algebraic properties of merging, using records whose slots and versions usually
+ * collide.
  */
 class RecordSetProperties {
     private static final List<Scope> SCOPES =
             List.of(new Scope.Fabric(), new Scope.Site("plant-a"));
 
-    /**
-     * A cache of the 243 possible records, because signing takes most of the test time.
-     */
+    /** A cache of the 243 possible records, because signing takes most of the test time. */
     private static final Map<List<Integer>, SignedRecord> SIGNED = new ConcurrentHashMap<>();
 
     @Property(tries = 300)
-    void theOrderOfArrivalDoesNotMatter(
+    void orderOfArrivalDoesNotMatter(
             @ForAll("records") List<SignedRecord> records, @ForAll long seed) {
         var shuffled = new ArrayList<>(records);
         Collections.shuffle(shuffled, new Random(seed));
@@ -60,14 +59,14 @@ class RecordSetProperties {
         var before = set.copy();
 
         for (var record : records) {
-            assertThat(set.merge(record)).isIn(Merged.ALREADY_KNOWN, Merged.SUPERSEDED);
+            assertThat(set.merge(record)).isIn(MergeResult.ALREADY_KNOWN, MergeResult.SUPERSEDED);
         }
 
         assertThat(set).isEqualTo(before);
     }
 
     @Property(tries = 300)
-    void equalDigestsAreEqualSets(
+    void digestsAreEqualExactlyWhenRecordsAre(
             @ForAll("records") List<SignedRecord> a, @ForAll("records") List<SignedRecord> b) {
         var first = new RecordSet(a);
         var second = new RecordSet(b);
@@ -78,17 +77,19 @@ class RecordSetProperties {
     }
 
     @Property(tries = 300)
-    void noSlotEverFallsBack(@ForAll("records") List<SignedRecord> records) {
+    void slotVersionNeverDecreases(@ForAll("records") List<SignedRecord> records) {
         var set = new RecordSet();
         for (var record : records) {
             var before = set.records(record.slot());
-            var judged = set.judge(record);
+            var predicted = set.previewMerge(record);
 
-            assertThat(set.merge(record)).isEqualTo(judged);
+            assertThat(set.merge(record)).isEqualTo(predicted);
 
             var after = set.records(record.slot());
             assertThat(after.equals(before))
-                    .isEqualTo(judged == Merged.ALREADY_KNOWN || judged == Merged.SUPERSEDED);
+                    .isEqualTo(
+                            predicted == MergeResult.ALREADY_KNOWN
+                                    || predicted == MergeResult.SUPERSEDED);
             if (!before.isEmpty()) {
                 assertThat(after.getFirst().version())
                         .isGreaterThanOrEqualTo(before.getFirst().version());
@@ -97,15 +98,15 @@ class RecordSetProperties {
     }
 
     @Property(tries = 300)
-    void anEquivocatingSlotIsNotBelieved(@ForAll("records") List<SignedRecord> records) {
+    void excludesEquivocatingSlotFromDecodedRecords(@ForAll("records") List<SignedRecord> records) {
         var set = new RecordSet(records);
-        for (var statement : set.statements()) {
+        for (var decoded : set.decoded()) {
             var versions =
                     records.stream()
-                            .filter(record -> record.slot().equals(statement.header().slot()))
+                            .filter(record -> record.slot().equals(decoded.header().slot()))
                             .toList();
             var highest = versions.stream().map(SignedRecord::version).max(Version::compareTo);
-            assertThat(highest).contains(statement.header().version());
+            assertThat(highest).contains(decoded.header().version());
             assertThat(
                             versions.stream()
                                     .filter(each -> highest.get().equals(each.version()))
@@ -113,19 +114,19 @@ class RecordSetProperties {
                                     .distinct())
                     .hasSize(1);
         }
-        assertThat(set.statements().size() + set.equivocations().size())
+        assertThat(set.decoded().size() + set.equivocations().size())
                 .isEqualTo((int) records.stream().map(SignedRecord::slot).distinct().count());
     }
 
     @Property(tries = 200)
-    void sizesAddUp(@ForAll("records") List<SignedRecord> records) {
+    void sizeAndBytesMatchStoredRecords(@ForAll("records") List<SignedRecord> records) {
         var set = new RecordSet(records);
-        var held = set.records();
+        var stored = set.records();
 
-        assertThat(set.size()).isEqualTo(held.size());
-        assertThat(set.bytes()).isEqualTo(held.stream().mapToLong(SignedRecord::size).sum());
-        assertThat(held).allMatch(record -> record.bytes().size() <= record.size());
-        held.forEach(record -> assertThat(set.remove(record)).isTrue());
+        assertThat(set.size()).isEqualTo(stored.size());
+        assertThat(set.bytes()).isEqualTo(stored.stream().mapToLong(SignedRecord::size).sum());
+        assertThat(stored).allMatch(record -> record.bytes().size() <= record.size());
+        stored.forEach(record -> assertThat(set.remove(record)).isTrue());
         assertThat(set).isEqualTo(new RecordSet());
         assertThat(set.bytes()).isZero();
     }

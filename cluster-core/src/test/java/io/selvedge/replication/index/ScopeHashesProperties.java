@@ -5,7 +5,7 @@ package io.selvedge.replication.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.replication.gossip.Datagrams;
+import io.selvedge.replication.gossip.MessageSplitter;
 import io.selvedge.wire.GossipMessage;
 import java.util.List;
 import java.util.Set;
@@ -19,43 +19,44 @@ import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests that scope sets which are sent in several messages are reassembled correctly, and that bucket digests reveal every difference.
+ * Tests that scope sets which are sent in several messages are reassembled correctly, and that
+ * bucket digests reveal every difference.
  */
 class ScopeHashesProperties {
     @Property(tries = 300)
-    void aSetToldInPiecesIsTheSet(
+    void reassemblesSetSentInPieces(
             @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
-        var told = of(now);
-        var heard = of(before);
+        var sent = of(now);
+        var received = of(before);
 
-        for (var message : Datagrams.interests(told, null, null)) {
+        for (var message : MessageSplitter.interests(sent, null, null)) {
             var piece = (GossipMessage.Interests) message;
-            heard = heard.with(bound(piece.after()), bound(piece.upTo()), read(piece));
+            received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
         }
 
-        assertThat(heard).isEqualTo(told);
-        assertThat(heard.digest()).isEqualTo(told.digest());
-        assertThat(now).allMatch(told::contains);
-        assertThat(told.size()).isEqualTo(now.size());
+        assertThat(received).isEqualTo(sent);
+        assertThat(received.digest()).isEqualTo(sent.digest());
+        assertThat(now).allMatch(sent::contains);
+        assertThat(sent.size()).isEqualTo(now.size());
     }
 
     @Property(tries = 300)
-    void theChangeAloneMakesTheOldTheNew(
+    void changedRangeUpdatesOldSetToNewSet(
             @ForAll("hashes") Set<Long> before, @ForAll("hashes") Set<Long> now) {
-        var heard = of(before);
-        var told = of(now);
-        var changed = told.changedSince(heard);
+        var received = of(before);
+        var sent = of(now);
+        var changed = sent.changedSince(received);
 
-        for (var message : Datagrams.interests(told, changed.after(), changed.upTo())) {
+        for (var message : MessageSplitter.interests(sent, changed.after(), changed.upTo())) {
             var piece = (GossipMessage.Interests) message;
-            heard = heard.with(bound(piece.after()), bound(piece.upTo()), read(piece));
+            received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
         }
 
-        assertThat(heard).isEqualTo(told);
+        assertThat(received).isEqualTo(sent);
     }
 
     @Property(tries = 300)
-    void bucketsDifferWhereTheirThingsDo(
+    void bucketsDifferWhereTheirItemsDiffer(
             @ForAll("hashes") Set<Long> a, @ForAll("hashes") Set<Long> b) {
         int bits = Buckets.bits(Math.max(a.size(), b.size()));
         var different = new TreeSet<>(a);
@@ -71,9 +72,11 @@ class ScopeHashesProperties {
 
     @Provide
     Arbitrary<Set<Long>> hashes() {
-        var edges = Arbitraries.of(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE));
+        var extremes = Arbitraries.of(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE));
         var small = Arbitraries.longs().between(-300, 300).map(i -> i * 0x0100_0000_0000_00ffL);
-        return Arbitraries.frequencyOf(Tuple.of(1, edges), Tuple.of(9, small)).set().ofMaxSize(200);
+        return Arbitraries.frequencyOf(Tuple.of(1, extremes), Tuple.of(9, small))
+                .set()
+                .ofMaxSize(200);
     }
 
     private static long[] digests(int bits, Set<Long> hashes) {

@@ -16,7 +16,7 @@ import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -41,7 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that the root can revoke and replace an authority whose key is lost, while edges are disconnected.
+ * Tests that the root can revoke and replace an authority whose key is lost, while edges are
+ * disconnected.
  */
 class AuthorityHandoverTest {
     private static final int EDGES = 6;
@@ -51,24 +52,22 @@ class AuthorityHandoverTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final Scope FABRIC = new Scope.Fabric();
 
-    private final List<Place> places = new ArrayList<>();
-    private final Set<Integer> cutOff = new TreeSet<>();
+    private final List<SimulatedNode> nodes = new ArrayList<>();
+    private final Set<Integer> disconnected = new TreeSet<>();
     private Random random = new Random(0);
     private long ticks;
 
-    /**
-     * A simulated node and the tunnels on its host.
-     */
-    private static final class Place {
+    /** A simulated node and the tunnels on its host. */
+    private static final class SimulatedNode {
         final RecordReplica node;
         private @Nullable View planned;
         private Set<Subject> tunnels = Set.of();
 
-        Place(int number) {
+        SimulatedNode(int number) {
             node =
                     new RecordReplica(
-                            new RecordReplica.Self(
-                                    Statements.node(number), TestKeys.signer(number), ROOT.key()),
+                            new RecordReplica.Identity(
+                                    TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
                             new RecordSet(),
                             new Version(1, 0),
                             (_, _, _) -> true, // Skip the slow signature checks.
@@ -76,14 +75,15 @@ class AuthorityHandoverTest {
         }
 
         /**
-         * Returns the peers to which the node has tunnels. Without fabric settings there is no new plan, so the existing tunnels stay.
+         * Returns the peers to which the node has tunnels. Without fabric settings there is no new
+         * plan, so the existing tunnels stay.
          */
         Set<Subject> tunnels(int number) {
             var view = node.view();
             if (!Objects.equals(view, planned) && view.settings() != null) {
                 planned = view;
                 tunnels =
-                        Planner.plan(Statements.node(number), view, Fabrics.DEFAULTS)
+                        Planner.plan(TestRecords.node(number), view, Fabrics.DEFAULTS)
                                 .peers()
                                 .keySet();
             }
@@ -91,29 +91,29 @@ class AuthorityHandoverTest {
         }
     }
 
-    private record Flight(int from, IpAddress to, Bytes datagram) {}
+    private record InFlight(int from, IpAddress to, Bytes datagram) {}
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void whoWasCutOffAllTheWhileObeysTheNextAuthority(long seed) {
+    void disconnectedEdgesAdoptNewAuthorityOnReconnect(long seed) {
         random = new Random(seed);
-        begin();
-        IntStream.range(2, EDGES + 1).forEach(cutOff::add);
+        startNodes();
+        IntStream.range(2, EDGES + 1).forEach(disconnected::add);
         run(20);
         publish(trust(2, LOST, NEXT));
-        publish(saidBy(NEXT, 2));
+        publish(recordsOf(NEXT, 2));
         run(20);
         publish(revocation());
         run(20);
-        cutOff.clear();
+        disconnected.clear();
         run(60);
 
         publish(List.of(community(NEXT, 3, 1, 2)));
         run(30);
         for (int each = 0; each <= EDGES; each++) {
-            var view = places.get(each).node.view();
+            var view = nodes.get(each).node.view();
             assertThat(view.isRevoked(LOST.key())).as("node %d", each).isTrue();
-            assertThat(view.grant(Statements.node(each))).as("node %d", each).isNotNull();
+            assertThat(view.grant(TestRecords.node(each))).as("node %d", each).isNotNull();
             assertThat(view.communities().get("line"))
                     .as("node %d", each)
                     .isNotNull()
@@ -122,93 +122,98 @@ class AuthorityHandoverTest {
     }
 
     @Test
-    void aStolenKeyDoesNotRuleForWantOfASuccessor() {
-        begin();
-        var edge = places.get(1).node;
-        var word = new GossipMessage.Push(List.of(revocation().getFirst().bytes()));
-        hear(edge, word);
-        assertThat(edge.view().isRevoked(LOST.key())).as("the successor's records may still arrive").isFalse();
-        for (int tick = 0; tick < AuthorityHandover.PATIENCE; tick++) {
+    void appliesRevocationAfterTimeoutWithoutSuccessor() {
+        startNodes();
+        var edge = nodes.get(1).node;
+        var push = new GossipMessage.Push(List.of(revocation().getFirst().bytes()));
+        receive(edge, push);
+        assertThat(edge.view().isRevoked(LOST.key()))
+                .as("the successor's records may still arrive")
+                .isFalse();
+        for (int tick = 0; tick < AuthorityHandover.TIMEOUT_TICKS; tick++) {
             edge.on(new FabricInput.Tick(), now(), random);
         }
-        hear(edge, word);
+        receive(edge, push);
         assertThat(edge.view().isRevoked(LOST.key())).isTrue();
     }
 
-    private void hear(RecordReplica edge, GossipMessage message) {
-        var datagram = SignedDatagram.seal(TestKeys.signer(0), message);
-        edge.on(new FabricInput.Datagram(Statements.address(0), datagram), now(), random);
+    private void receive(RecordReplica edge, GossipMessage message) {
+        var datagram = SignedDatagram.sign(TestKeys.signer(0), message);
+        edge.on(new FabricInput.Datagram(TestRecords.address(0), datagram), now(), random);
     }
 
-    private void begin() {
-        var enrolment = Stream.concat(trust(1, LOST).stream(), saidBy(LOST, 1).stream()).toList();
+    private void startNodes() {
+        var enrollment =
+                Stream.concat(trust(1, LOST).stream(), recordsOf(LOST, 1).stream()).toList();
         for (int number = 0; number <= EDGES; number++) {
-            var place = new Place(number);
-            place.node.start(enrolment, NOW, random);
-            places.add(place);
+            var simulated = new SimulatedNode(number);
+            simulated.node.start(enrollment, NOW, random);
+            nodes.add(simulated);
         }
         run(4);
     }
 
     private void publish(List<SignedRecord> records) {
-        places.getFirst().node.on(new FabricInput.Published(records), now(), random);
+        nodes.getFirst().node.on(new FabricInput.Published(records), now(), random);
     }
 
     /**
-     * Runs the given number of ticks. The network drops 20 % of the datagrams and reorders the rest.
+     * Runs the given number of ticks. The network drops 20 % of the datagrams and reorders the
+     * rest.
      */
     private void run(int times) {
         for (int i = 0; i < times; i++) {
             ticks++;
-            var flights = new ArrayList<Flight>();
+            var sent = new ArrayList<InFlight>();
             for (int each = 0; each <= EDGES; each++) {
-                flights.addAll(on(each, new FabricInput.Reached(reached(each))));
-                flights.addAll(on(each, new FabricInput.Tick()));
+                sent.addAll(on(each, new FabricInput.ReachablePeersChanged(reachable(each))));
+                sent.addAll(on(each, new FabricInput.Tick()));
             }
-            Collections.shuffle(flights, random);
-            var underWay = new ArrayDeque<>(flights);
-            while (!underWay.isEmpty()) {
-                var flight = underWay.poll();
-                int to = number(flight.to());
-                boolean arrives = reached(flight.from()).contains(Statements.node(to));
+            Collections.shuffle(sent, random);
+            var queue = new ArrayDeque<>(sent);
+            while (!queue.isEmpty()) {
+                var packet = queue.poll();
+                int to = number(packet.to());
+                boolean arrives = reachable(packet.from()).contains(TestRecords.node(to));
                 if (arrives && random.nextInt(5) > 0) {
-                    var from = Statements.address(flight.from());
-                    var more = on(to, new FabricInput.Datagram(from, flight.datagram()));
-                    more.forEach(random.nextBoolean() ? underWay::addFirst : underWay::addLast);
+                    var from = TestRecords.address(packet.from());
+                    var more = on(to, new FabricInput.Datagram(from, packet.datagram()));
+                    more.forEach(random.nextBoolean() ? queue::addFirst : queue::addLast);
                 }
             }
         }
     }
 
-    private List<Flight> on(int number, FabricInput input) {
-        return places.get(number).node.on(input, now(), random).stream()
+    private List<InFlight> on(int number, FabricInput input) {
+        return nodes.get(number).node.on(input, now(), random).stream()
                 .filter(FabricEffect.Send.class::isInstance)
                 .map(FabricEffect.Send.class::cast)
-                .map(send -> new Flight(number, send.to(), send.datagram()))
+                .map(send -> new InFlight(number, send.to(), send.datagram()))
                 .toList();
     }
 
     /**
-     * Returns the peers that a node can reach. Only the connector and an edge can reach each other, and only if both plan the tunnel.
+     * Returns the peers that a node can reach. Only the connector and an edge can reach each other,
+     * and only if both plan the tunnel.
      */
-    private SortedSet<Subject> reached(int number) {
-        var reached = new TreeSet<Subject>();
+    private SortedSet<Subject> reachable(int number) {
+        var reachable = new TreeSet<Subject>();
         for (int other = 0; other <= EDGES; other++) {
             boolean star = number == 0 ^ other == 0;
             if (star
-                    && !cutOff.contains(number)
-                    && !cutOff.contains(other)
-                    && places.get(number).tunnels(number).contains(Statements.node(other))
-                    && places.get(other).tunnels(other).contains(Statements.node(number))) {
-                reached.add(Statements.node(other));
+                    && !disconnected.contains(number)
+                    && !disconnected.contains(other)
+                    && nodes.get(number).tunnels(number).contains(TestRecords.node(other))
+                    && nodes.get(other).tunnels(other).contains(TestRecords.node(number))) {
+                reachable.add(TestRecords.node(other));
             }
         }
-        return reached;
+        return reachable;
     }
 
     private static int number(IpAddress address) {
         return IntStream.rangeClosed(0, EDGES)
-                .filter(each -> Statements.address(each).equals(address))
+                .filter(each -> TestRecords.address(each).equals(address))
                 .findFirst()
                 .orElseThrow();
     }
@@ -231,32 +236,30 @@ class AuthorityHandoverTest {
 
     private static List<SignedRecord> revocation() {
         var subject = new Subject("beijing", "key:" + LOST.key().hex());
-        var says = new Payload.Revocation(LOST.key(), "its key is lost");
-        return List.of(ROOT.sign(subject, FABRIC, new Version(1, 1), says));
+        var payload = new Payload.Revocation(LOST.key(), "its key is lost");
+        return List.of(ROOT.sign(subject, FABRIC, new Version(1, 1), payload));
     }
 
-    /**
-     * Returns all records that an authority publishes for the fabric.
-     */
-    private static List<SignedRecord> saidBy(Signer authority, long epoch) {
-        var said = new ArrayList<SignedRecord>();
-        said.add(
+    /** Returns all records that an authority publishes for the fabric. */
+    private static List<SignedRecord> recordsOf(Signer authority, long epoch) {
+        var records = new ArrayList<SignedRecord>();
+        records.add(
                 authority.sign(
                         new Subject("beijing", "fabric"),
                         FABRIC,
                         new Version(epoch, 1),
-                        Statements.settings("beijing")));
+                        TestRecords.settings("beijing")));
         for (int each = 0; each <= EDGES; each++) {
-            said.add(
+            records.add(
                     authority.sign(
-                            Statements.node(each),
-                            Statements.scope(each),
+                            TestRecords.node(each),
+                            TestRecords.scope(each),
                             new Version(epoch, 1),
                             grant(each)));
         }
         var all = IntStream.rangeClosed(1, EDGES).boxed().toArray(Integer[]::new);
-        said.add(community(authority, epoch, all));
-        return said;
+        records.add(community(authority, epoch, all));
+        return records;
     }
 
     private static SignedRecord community(Signer authority, long epoch, Integer... members) {
@@ -264,23 +267,23 @@ class AuthorityHandoverTest {
                 new Subject("beijing", "community:line"),
                 new Scope.OfCommunity("line"),
                 new Version(epoch, 1),
-                Statements.line(members));
+                TestRecords.line(members));
     }
 
     private static Payload.NodeGrant grant(int number) {
-        var like = Statements.grant(number);
+        var template = TestRecords.grant(number);
         return new Payload.NodeGrant(
-                like.name(),
-                like.roles(),
-                like.site(),
+                template.name(),
+                template.roles(),
+                template.site(),
                 "",
                 "",
-                like.fabricAddress(),
-                like.podCidrs(),
+                template.fabricAddress(),
+                template.podCidrs(),
                 List.of(),
-                like.communities(),
+                template.communities(),
                 new TreeSet<>(),
                 TestKeys.signer(number).key(),
-                like.ikeKey());
+                template.ikeKey());
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.replication.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Version;
-import io.selvedge.replication.node.DuplicateKeyGuard.FallSilent;
-import io.selvedge.replication.node.DuplicateKeyGuard.GoAbove;
-import io.selvedge.replication.node.DuplicateKeyGuard.Step;
+import io.selvedge.replication.node.DuplicateKeyGuard.Action;
+import io.selvedge.replication.node.DuplicateKeyGuard.Republish;
+import io.selvedge.replication.node.DuplicateKeyGuard.StopPublishing;
 import io.selvedge.replication.node.DuplicateKeyGuard.Wait;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,58 +16,60 @@ import org.junit.jupiter.api.Test;
 class DuplicateKeyGuardTest {
     private static final Version SEEN = new Version(1, 40);
 
-    private final DuplicateKeyGuard supersession = new DuplicateKeyGuard();
+    private final DuplicateKeyGuard guard = new DuplicateKeyGuard();
 
     @Test
-    void goesOnceAboveTheHighestThatWasSeen() {
-        supersession.seen(SEEN);
-        supersession.seen(new Version(1, 7));
-        supersession.seen(new Version(1, 90));
-        assertThat(steps(20)).containsExactly(new GoAbove(new Version(1, 90)));
+    void republishesOnceAboveHighestSeenVersion() {
+        guard.seen(SEEN);
+        guard.seen(new Version(1, 7));
+        guard.seen(new Version(1, 90));
+        assertThat(actions(20)).containsExactly(new Republish(new Version(1, 90)));
     }
 
     @Test
-    void aLivingTwinSilencesAfterThreeTimes() {
-        var steps = new ArrayList<Step>();
+    void stopsPublishingAfterThreeConflicts() {
+        var actions = new ArrayList<Action>();
         for (int i = 0; i < 100; i++) {
-            supersession.seen(SEEN);
-            steps.addAll(steps(1));
+            guard.seen(SEEN);
+            actions.addAll(actions(1));
         }
-        var above = new GoAbove(SEEN);
-        assertThat(steps).containsExactly(above, above, above, new FallSilent(SEEN));
-        assertThat(supersession.isSilent()).isTrue();
+        var republish = new Republish(SEEN);
+        assertThat(actions)
+                .containsExactly(republish, republish, republish, new StopPublishing(SEEN));
+        assertThat(guard.isDuplicateDetected()).isTrue();
     }
 
     @Test
-    void eachTimeItWaitsLonger() {
-        var pauses = new ArrayList<Integer>();
+    void doublesDelayAfterEachConflict() {
+        var delays = new ArrayList<Integer>();
         for (int round = 0; round < 3; round++) {
-            supersession.seen(SEEN);
+            guard.seen(SEEN);
             int ticks = 1;
-            while (supersession.tick() instanceof Wait) {
+            while (guard.tick() instanceof Wait) {
                 ticks++;
             }
-            pauses.add(ticks);
+            delays.add(ticks);
         }
-        assertThat(pauses).containsExactly(2, 4, 8);
+        assertThat(delays).containsExactly(2, 4, 8);
     }
 
     @Test
-    void afterACalmTimeTheCountStartsOver() {
-        for (int life = 0; life < 10; life++) {
-            supersession.seen(SEEN);
-            assertThat(steps(DuplicateKeyGuard.CALM_TICKS + 1)).containsExactly(new GoAbove(SEEN));
+    void resetsAttemptsAfterPeriodWithoutConflict() {
+        for (int round = 0; round < 10; round++) {
+            guard.seen(SEEN);
+            assertThat(actions(DuplicateKeyGuard.RESET_TICKS + 1))
+                    .containsExactly(new Republish(SEEN));
         }
     }
 
-    private List<Step> steps(int ticks) {
-        var steps = new ArrayList<Step>();
+    private List<Action> actions(int ticks) {
+        var actions = new ArrayList<Action>();
         for (int i = 0; i < ticks; i++) {
-            var step = supersession.tick();
-            if (!(step instanceof Wait)) {
-                steps.add(step);
+            var action = guard.tick();
+            if (!(action instanceof Wait)) {
+                actions.add(action);
             }
         }
-        return steps;
+        return actions;
     }
 }

@@ -12,34 +12,34 @@ class OwnVersionsTest {
     private Version reserved = new Version(1, 0);
 
     @Test
-    void noCrashRepeatsAVersion() {
-        var given = new TreeSet<Version>();
-        for (int life = 0; life < 50; life++) {
-            var versions = life();
-            for (int i = 0; i < life * 3; i++) {
+    void neverRepeatsVersionAfterCrash() {
+        var issued = new TreeSet<Version>();
+        for (int incarnation = 0; incarnation < 50; incarnation++) {
+            var versions = incarnation();
+            for (int i = 0; i < incarnation * 3; i++) {
                 var next = versions.next();
-                assertThat(given.isEmpty() || given.last().compareTo(next) < 0).isTrue();
+                assertThat(issued.isEmpty() || issued.last().compareTo(next) < 0).isTrue();
                 assertThat(next).isLessThanOrEqualTo(reserved);
-                given.add(next);
+                issued.add(next);
             }
         }
     }
 
     @Test
-    void risesAboveWhatOthersHaveSeen() {
-        var versions = life();
+    void raisesVersionAboveVersionSeenByPeers() {
+        var versions = incarnation();
         versions.next();
         versions.raiseAbove(new Version(1, 7_000));
         assertThat(versions.next()).isEqualTo(new Version(1, 7_001));
 
         versions.raiseAbove(new Version(1, 3));
         assertThat(versions.next()).isEqualTo(new Version(1, 7_002));
-        assertThat(life().next()).isGreaterThan(new Version(1, 7_002));
+        assertThat(incarnation().next()).isGreaterThan(new Version(1, 7_002));
     }
 
     @Test
-    void goesOnBehindTheLastSequenceNumber() {
-        var versions = life();
+    void continuesAfterSequenceOverflow() {
+        var versions = incarnation();
         versions.raiseAbove(new Version(1, Long.MAX_VALUE - 1));
         for (int i = 0; i < 200; i++) {
             assertThat(versions.next())
@@ -49,13 +49,13 @@ class OwnVersionsTest {
     }
 
     @Test
-    void aHigherEpochWins() {
-        var versions = life();
+    void adoptsHigherEpoch() {
+        var versions = incarnation();
         versions.raiseAbove(new Version(2, 0));
         assertThat(versions.next()).isEqualTo(new Version(2, 1));
     }
 
-    private OwnVersions life() {
+    private OwnVersions incarnation() {
         return new OwnVersions(reserved, upTo -> reserved = upTo);
     }
 }

@@ -33,15 +33,15 @@ class SignedRecordTest {
     private final RecordVerifier verifier = new RecordVerifier();
 
     @Test
-    void aRecordVerifiesByItsWritersKeyAlone() throws MalformedRecord {
+    void verifiesRecordWithWriterKey() throws MalformedRecord {
         var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
 
         assertThat(verifier.test(SignedRecord.parse(record.bytes()))).isTrue();
-        assertThat(record.statement()).contains(new DecodedRecord(record.header(), ENDPOINT));
+        assertThat(record.decode()).contains(new DecodedRecord(record.header(), ENDPOINT));
     }
 
     @Test
-    void noByteOfARecordMayChange() {
+    void rejectsAnyModifiedByte() {
         byte[] bytes = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).bytes().toArray();
         for (int i = 0; i < bytes.length; i++) {
             byte[] changed = bytes.clone();
@@ -51,27 +51,27 @@ class SignedRecordTest {
     }
 
     @Test
-    void aKeyThatIsNoPointVerifiesNothing() {
-        var noPoint = new RecordKey(Bytes.ofHex("ff".repeat(32)));
+    void rejectsKeyThatIsNotCurvePoint() {
+        var invalidKey = new RecordKey(Bytes.ofHex("ff".repeat(32)));
 
-        assertThat(verifier.verify(noPoint, Bytes.EMPTY, Bytes.of(new byte[64]))).isFalse();
+        assertThat(verifier.verify(invalidKey, Bytes.EMPTY, Bytes.of(new byte[64]))).isFalse();
     }
 
     @Test
-    void aTypeOfTomorrowIsKeptAndNotBelieved() throws MalformedRecord {
+    void storesUnknownTypeWithoutDecodingIt() throws MalformedRecord {
         var payload = Bytes.ofHex("0a0b0c");
         var record = SIGNER.sign(new RecordType(99), EDGE1, FABRIC, VERSION, payload);
 
         var read = SignedRecord.parse(record.bytes());
 
         assertThat(read.bytes()).isEqualTo(record.bytes());
-        assertThat(read.statement()).isEmpty();
+        assertThat(read.decode()).isEmpty();
         assertThat(new RecordSet(List.of(read)).records()).containsExactly(record);
-        assertThat(new RecordSet(List.of(read)).statements()).isEmpty();
+        assertThat(new RecordSet(List.of(read)).decoded()).isEmpty();
     }
 
     @Test
-    void whatNobodyCouldReadIsNotSigned() {
+    void doesNotSignInvalidPayload() {
         var outOfRange = new Payload.Endpoint(List.of(), 0, "userspace", 1);
         var crowd =
                 IntStream.range(0, 2_000)
@@ -86,9 +86,9 @@ class SignedRecordTest {
     }
 
     @Test
-    void aDatagramProvesItsSender() throws MalformedRecord {
+    void datagramAuthenticatesSender() throws MalformedRecord {
         var message = new GossipMessage.Push(List.of(Bytes.ofHex("01")));
-        var bytes = SignedDatagram.seal(SIGNER, message);
+        var bytes = SignedDatagram.sign(SIGNER, message);
         var changed = bytes.toArray();
         changed[changed.length - 1] ^= 1;
 
@@ -102,15 +102,15 @@ class SignedRecordTest {
     private boolean verifies(byte[] bytes) {
         try {
             return verifier.test(SignedRecord.parse(Bytes.of(bytes)));
-        } catch (MalformedRecord refused) {
+        } catch (MalformedRecord malformed) {
             return false;
         }
     }
 
     @Test
-    void aSignatureOverADatagramIsNoneOverARecord() throws MalformedRecord {
+    void datagramSignatureIsInvalidForRecord() throws MalformedRecord {
         var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
-        var datagram = SignedDatagram.seal(SIGNER, new GossipMessage.Push(List.of(body)));
+        var datagram = SignedDatagram.sign(SIGNER, new GossipMessage.Push(List.of(body)));
 
         assertThat(RecordCodec.record(body, Bytes.of(new byte[64]))).isNotEqualTo(datagram);
         assertThat(verifies(datagram.toArray())).isFalse();

@@ -12,7 +12,7 @@ import io.selvedge.model.ServiceParts;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.trust.Trust;
@@ -29,58 +29,59 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which writers may define services, and that a service with many pods is split into records that fit.
+ * Tests which writers may define services, and that a service with many pods is split into records
+ * that fit.
  */
 class ServiceReaderTest {
     private static final RecordSigner AUTHORITY = TestKeys.signer(1);
     private static final RecordSigner EDGE = TestKeys.signer(2);
     private static final String TILL = "shop/till";
 
-    private final RecordSet held = new RecordSet();
+    private final RecordSet stored = new RecordSet();
     private final ServiceReader reader = new ServiceReader();
-    private Trust trust = Statements.view(Statements.trusted(AUTHORITY.key())).trust();
+    private Trust trust = TestRecords.view(TestRecords.trusted(AUTHORITY.key())).trust();
     private Services services = Services.NONE;
     private long sequence;
 
     @Test
-    void onlyAnAuthoritySaysWhatAServiceIs() {
-        hold(EDGE, TILL, till(9));
+    void acceptsServicesOnlyFromAuthority() {
+        store(EDGE, TILL, till(9));
         assertThat(read().get(TILL)).isNull();
-        hold(AUTHORITY, TILL, till(1));
-        hold(EDGE, TILL, till(9));
+        store(AUTHORITY, TILL, till(1));
+        store(EDGE, TILL, till(9));
         assertThat(pods()).isEqualTo(1);
-        assertThat(reader.read(held, trust)).as("nothing has changed").isNull();
+        assertThat(reader.read(stored, trust)).as("nothing has changed").isNull();
 
         trust =
-                Statements.view(
-                                Statements.trusted(AUTHORITY.key()),
-                                Statements.revoked(Statements.ROOT, AUTHORITY.key()))
+                TestRecords.view(
+                                TestRecords.trusted(AUTHORITY.key()),
+                                TestRecords.revoked(TestRecords.ROOT, AUTHORITY.key()))
                         .trust();
         assertThat(read().isEmpty()).isTrue();
     }
 
     @Test
-    void aChangeNamesItsServiceAloneAndTheLastWordEndsIt() {
+    void reportsOnlyChangedServiceAndAppliesTombstone() {
         IntStream.range(0, 200)
                 .forEach(i ->
-                        hold(
+                        store(
                                 AUTHORITY,
                                 "shop/s" + i,
-                                ServiceSpec.gone("shop", "s" + i).withPods(till(1).pods())));
-        hold(AUTHORITY, TILL, till(1));
+                                ServiceSpec.tombstone("shop", "s" + i).withPods(till(1).pods())));
+        store(AUTHORITY, TILL, till(1));
         var before = read();
-        hold(AUTHORITY, TILL, till(2));
+        store(AUTHORITY, TILL, till(2));
         assertThat(read().changedSince(before)).containsExactly(TILL);
-        hold(AUTHORITY, TILL, ServiceSpec.gone("shop", "till"));
+        store(AUTHORITY, TILL, ServiceSpec.tombstone("shop", "till"));
         assertThat(read().changedSince(before)).containsExactly(TILL);
         assertThat(services.names()).hasSize(200).doesNotContain(TILL);
     }
 
     @Test
-    void aServiceWithAPodOnEachOfThousandsOfNodesTravelsInPartsOfWhichAPodChangesFew() {
+    void splitsLargeServiceSoThatPodChangeAffectsFewParts() {
         var parts = parts(0, 3_000);
         parts.forEach((name, part) ->
-                hold(
+                store(
                         AUTHORITY,
                         name,
                         part.spec()
@@ -106,13 +107,13 @@ class ServiceReaderTest {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         new TreeMap<>(Map.of(TILL, new Intent.ServiceIntent(till(0), pods))))
-                .inParts()
+                .withSplitServices()
                 .services();
     }
 
     private static ServiceSpec till(int pods) {
-        return ServiceSpec.gone("shop", "till")
-                .reachedBy(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>())
+        return ServiceSpec.tombstone("shop", "till")
+                .withFrontend(List.of(IpAddress.parse("10.96.0.5")), new TreeSet<>())
                 .withPods(IntStream.range(0, pods).mapToObj(ServiceReaderTest::pod).toList());
     }
 
@@ -121,23 +122,23 @@ class ServiceReaderTest {
                 new Subject("beijing", "%036d".formatted(number)),
                 "node-exporter-7d9f8b6c5d-" + number,
                 Cidr.parse("10.128.0.0/9").address(number),
-                ServiceSpec.Traits.PLAIN.hinted(
+                ServiceSpec.Traits.DEFAULT.withHints(
                         List.of("edge-plant-line-" + number), List.of("cn-north-1a")));
     }
 
-    private void hold(RecordSigner writer, String part, ServiceSpec spec) {
+    private void store(RecordSigner writer, String part, ServiceSpec spec) {
         var record =
                 writer.sign(
                         ServiceParts.subject("beijing", part),
                         Scope.OfService.of(part),
                         new Version(1, ++sequence),
                         spec);
-        held.merge(record);
-        reader.note(record);
+        stored.merge(record);
+        reader.markChanged(record);
     }
 
     private Services read() {
-        services = Objects.requireNonNullElse(reader.read(held, trust), services);
+        services = Objects.requireNonNullElse(reader.read(stored, trust), services);
         return services;
     }
 

@@ -22,7 +22,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a revocation cannot be undone by a later version, an equivocation or a malformed record.
+ * Tests that a revocation cannot be undone by a later version, an equivocation or a malformed
+ * record.
  */
 class RevocationsTest {
     private static final Signer ROOT = TestKeys.signer(100);
@@ -31,10 +32,10 @@ class RevocationsTest {
     private static final RecordKey OTHER = TestKeys.signer(3).key();
     private static final Subject SUBJECT = new Subject("beijing", "key:" + LOST.hex());
 
-    private final RecordSet held = new RecordSet();
+    private final RecordSet stored = new RecordSet();
 
     RevocationsTest() {
-        held.merge(
+        stored.merge(
                 ROOT.sign(
                         new Subject("beijing", "trust"),
                         new Scope.Fabric(),
@@ -44,27 +45,27 @@ class RevocationsTest {
                                         new Authority(
                                                 AUTHORITY.key(),
                                                 new AuthorityConstraints.Everything())))));
-        held.merge(revocation(1, LOST, "lost"));
+        stored.merge(revocation(1, LOST, "lost"));
     }
 
     @Test
-    void aLaterVersionThatNamesAnotherKeyRevokesBoth() {
-        held.merge(revocation(2, OTHER, "junk"));
+    void laterVersionWithDifferentKeyRevokesBothKeys() {
+        stored.merge(revocation(2, OTHER, "junk"));
         assertThat(view().isRevoked(LOST)).isTrue();
         assertThat(view().isRevoked(OTHER)).isTrue();
     }
 
     @Test
-    void aContradictionRevokesWhatBothSay() {
-        held.merge(revocation(1, OTHER, "a second one of that version"));
-        assertThat(held.equivocations()).hasSize(1);
+    void equivocationRevokesBothKeys() {
+        stored.merge(revocation(1, OTHER, "a second one of that version"));
+        assertThat(stored.equivocations()).hasSize(1);
         assertThat(view().isRevoked(LOST)).isTrue();
         assertThat(view().isRevoked(OTHER)).isTrue();
     }
 
     @Test
-    void aLaterVersionThatNobodyCanReadRevokesBySubject() {
-        held.merge(
+    void malformedLaterVersionRevokesKeyInSubject() {
+        stored.merge(
                 AUTHORITY.sign(
                         RecordType.REVOCATION,
                         SUBJECT,
@@ -75,8 +76,8 @@ class RevocationsTest {
     }
 
     @Test
-    void aStrangersWordRevokesNobody() {
-        held.merge(
+    void ignoresRevocationByUnknownWriter() {
+        stored.merge(
                 TestKeys.signer(9)
                         .sign(
                                 new Subject("beijing", "key:" + OTHER.hex()),
@@ -87,7 +88,7 @@ class RevocationsTest {
     }
 
     private View view() {
-        return View.of(held.statements(), ROOT.key());
+        return View.of(stored.decoded(), ROOT.key());
     }
 
     private static SignedRecord revocation(long sequence, RecordKey key, String reason) {

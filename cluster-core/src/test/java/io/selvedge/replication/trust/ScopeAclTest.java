@@ -2,95 +2,101 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import static io.selvedge.replication.gossip.Statements.FIRST;
-import static io.selvedge.replication.gossip.Statements.granted;
-import static io.selvedge.replication.gossip.Statements.node;
-import static io.selvedge.replication.gossip.Statements.said;
-import static io.selvedge.replication.gossip.Statements.scope;
+import static io.selvedge.replication.gossip.TestRecords.FIRST;
+import static io.selvedge.replication.gossip.TestRecords.granted;
+import static io.selvedge.replication.gossip.TestRecords.node;
+import static io.selvedge.replication.gossip.TestRecords.scope;
+import static io.selvedge.replication.gossip.TestRecords.writtenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.node.LanAudience;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which scopes a node's grant allows it to read. Scopes are a security boundary.
- */
+/** Tests which scopes a node's grant allows it to read. Scopes are a security boundary. */
 class ScopeAclTest {
     private static final Scope LINE = new Scope.OfCommunity("line");
 
     /**
-     * A view with the connector, edges 1 and 2 at one site, and edge 16, which is at another site and in no Community.
+     * A view with the connector, edges 1 and 2 at one site, and edge 16, which is at another site
+     * and in no Community.
      */
     private final View view =
-            Statements.view(
-                    Statements.trusted(FIRST),
-                    said(
+            TestRecords.view(
+                    TestRecords.trusted(FIRST),
+                    writtenBy(
                             FIRST,
                             new Subject("beijing", "fabric"),
-                            Statements.FABRIC,
-                            Statements.settings("beijing")),
+                            TestRecords.FABRIC,
+                            TestRecords.settings("beijing")),
                     granted(FIRST, 0),
                     granted(FIRST, 1),
                     granted(FIRST, 2),
-                    granted(FIRST, 16, alone(16)),
-                    said(FIRST, new Subject("beijing", "line"), LINE, Statements.line(1, 2, 7)));
+                    granted(FIRST, 16, withoutCommunity(16)),
+                    writtenBy(
+                            FIRST,
+                            new Subject("beijing", "line"),
+                            LINE,
+                            TestRecords.line(1, 2, 7)));
 
     @Test
-    void coversAllThatANodeSubscribesTo() {
+    void coversAllSubscribedScopes() {
         for (int node : List.of(0, 1, 2, 16)) {
-            var clearance = view.clearance(node(node));
-            var wanted = view.subscriptions(node(node));
-            assertThat(clearance.all()).isEqualTo(wanted.all());
-            assertThat(wanted.scopes()).allMatch(clearance::covers);
+            var acl = view.scopeAcl(node(node));
+            var subscriptions = view.subscriptions(node(node));
+            assertThat(acl.all()).isEqualTo(subscriptions.all());
+            assertThat(subscriptions.scopes()).allMatch(acl::covers);
         }
     }
 
     @Test
-    void coversNothingOfStrangers() {
-        var clearance = view.clearance(node(16));
-        assertThat(clearance.covers(Statements.FABRIC)).isTrue();
+    void excludesScopesOfUnrelatedNodes() {
+        var acl = view.scopeAcl(node(16));
+        assertThat(acl.covers(TestRecords.FABRIC)).isTrue();
         assertThat(List.of(LINE, new Scope.Site("plant"), scope(1), scope(7)))
-                .noneMatch(clearance::covers);
-        assertThat(view.clearance(node(1)).covers(scope(16))).isFalse();
-        assertThat(view.clearance(node(9)).covers(Statements.FABRIC)).as("the node has no grant").isFalse();
+                .noneMatch(acl::covers);
+        assertThat(view.scopeAcl(node(1)).covers(scope(16))).isFalse();
+        assertThat(view.scopeAcl(node(9)).covers(TestRecords.FABRIC))
+                .as("the node has no grant")
+                .isFalse();
     }
 
     @Test
-    void onALanOnlyMatesOfTheSiteReadANodeAndNobodyWhoIsRevoked() {
-        var around =
-                Statements.view(
-                        Statements.trusted(FIRST),
+    void lanAudienceIsUnrevokedCommunityPeersAtSameSite() {
+        var siteView =
+                TestRecords.view(
+                        TestRecords.trusted(FIRST),
                         granted(FIRST, 0),
                         granted(FIRST, 1),
                         granted(FIRST, 2),
                         granted(FIRST, 3),
-                        granted(FIRST, 4, alone(4)),
+                        granted(FIRST, 4, withoutCommunity(4)),
                         granted(FIRST, 16),
-                        Statements.revoked(FIRST, Statements.key(3)));
+                        TestRecords.revoked(FIRST, TestRecords.key(3)));
 
-        assertThat(LanAudience.of(node(1), around)).containsExactly(Statements.grant(2).ikeKey());
+        assertThat(LanAudience.of(node(1), siteView))
+                .containsExactly(TestRecords.grant(2).ikeKey());
     }
 
-    private static NodeGrant alone(int node) {
-        var like = Statements.grant(node);
+    private static NodeGrant withoutCommunity(int node) {
+        var template = TestRecords.grant(node);
         return new NodeGrant(
-                like.name(),
-                like.roles(),
-                like.site(),
+                template.name(),
+                template.roles(),
+                template.site(),
                 "",
                 "",
-                like.fabricAddress(),
-                like.podCidrs(),
+                template.fabricAddress(),
+                template.podCidrs(),
                 List.of(),
                 new TreeSet<>(),
                 new TreeSet<>(),
-                like.recordKey(),
-                like.ikeKey());
+                template.recordKey(),
+                template.ikeKey());
     }
 }

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import static io.selvedge.replication.gossip.Statements.FABRIC;
-import static io.selvedge.replication.gossip.Statements.FIRST;
-import static io.selvedge.replication.gossip.Statements.OTHER_PLANT;
-import static io.selvedge.replication.gossip.Statements.PLANT;
-import static io.selvedge.replication.gossip.Statements.ROOT;
-import static io.selvedge.replication.gossip.Statements.SECOND;
-import static io.selvedge.replication.gossip.Statements.key;
-import static io.selvedge.replication.gossip.Statements.node;
-import static io.selvedge.replication.gossip.Statements.said;
-import static io.selvedge.replication.gossip.Statements.scope;
+import static io.selvedge.replication.gossip.TestRecords.FABRIC;
+import static io.selvedge.replication.gossip.TestRecords.FIRST;
+import static io.selvedge.replication.gossip.TestRecords.OTHER_PLANT;
+import static io.selvedge.replication.gossip.TestRecords.PLANT;
+import static io.selvedge.replication.gossip.TestRecords.ROOT;
+import static io.selvedge.replication.gossip.TestRecords.SECOND;
+import static io.selvedge.replication.gossip.TestRecords.key;
+import static io.selvedge.replication.gossip.TestRecords.node;
+import static io.selvedge.replication.gossip.TestRecords.scope;
+import static io.selvedge.replication.gossip.TestRecords.writtenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
@@ -23,7 +23,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Slot;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,9 +38,7 @@ import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Tests the invariants of the trust rules on random sets of records with many conflicts.
- */
+/** Tests the invariants of the trust rules on random sets of records with many conflicts. */
 class ViewProperties {
     private static final int NODES = 6;
     private static final int STEPS = 60;
@@ -48,38 +46,38 @@ class ViewProperties {
             List.of(FIRST, FIRST, FIRST, SECOND, PLANT, PLANT, OTHER_PLANT, ROOT);
 
     @Property(tries = 400)
-    void updatesGiveWhatAllStatementsGive(@ForAll long seed) {
+    void incrementalUpdatesMatchFullRebuild(@ForAll long seed) {
         var random = new Random(seed);
-        var held = new TreeMap<Slot, DecodedRecord>();
+        var stored = new TreeMap<Slot, DecodedRecord>();
         var view = View.of(List.of(), ROOT);
         for (int step = 0; step < STEPS; step++) {
             var changed = new HashSet<Scope>();
             for (int i = random.nextInt(3); i >= 0; i--) {
-                changed.add(change(held, step, random));
+                changed.add(change(stored, step, random));
             }
-            view = view.update(only(held, changed));
-            assertThat(view).as("step %d", step).isEqualTo(View.of(held.values(), ROOT));
+            view = view.update(recordsIn(stored, changed));
+            assertThat(view).as("step %d", step).isEqualTo(View.of(stored.values(), ROOT));
         }
     }
 
     @Property(tries = 300)
-    void theOrderOfArrivalDoesNotMatter(@ForAll long seed) {
+    void orderOfArrivalDoesNotMatter(@ForAll long seed) {
         var random = new Random(seed);
-        var statements = new ArrayList<>(world(random).values());
-        var view = View.of(statements, ROOT);
-        Collections.shuffle(statements, random);
-        assertThat(View.of(statements, ROOT)).isEqualTo(view);
+        var records = new ArrayList<>(randomRecords(random).values());
+        var view = View.of(records, ROOT);
+        Collections.shuffle(records, random);
+        assertThat(View.of(records, ROOT)).isEqualTo(view);
     }
 
     @Property(tries = 300)
-    void nothingIsGivenTwiceAndNothingToTheRevoked(@ForAll long seed) {
-        var view = View.of(world(new Random(seed)).values(), ROOT);
+    void grantsNeverOverlapOrUseRevokedKeys(@ForAll long seed) {
+        var view = View.of(randomRecords(new Random(seed)).values(), ROOT);
         var addresses = new HashSet<IpAddress>();
         var keys = new HashSet<Object>();
         var pods = new ArrayList<Cidr>();
         view.grants()
-                .forEach((node, believed) -> {
-                    var grant = believed.payload();
+                .forEach((node, trusted) -> {
+                    var grant = trusted.payload();
                     assertThat(view.isRevoked(grant.recordKey())).isFalse();
                     assertThat(addresses.add(grant.fabricAddress())).isTrue();
                     assertThat(keys.add(grant.recordKey())).isTrue();
@@ -98,17 +96,15 @@ class ViewProperties {
         }
     }
 
-    /**
-     * An additional revocation never makes a revoked key valid again.
-     */
+    /** An additional revocation never makes a revoked key valid again. */
     @Property(tries = 300)
-    void revocationsAbsorb(@ForAll long seed) {
+    void revocationsAreMonotonic(@ForAll long seed) {
         var random = new Random(seed);
-        var held = world(random);
-        var before = View.of(held.values(), ROOT);
-        var more = new ArrayList<>(held.values());
-        more.add(Statements.revoked(ROOT, FIRST));
-        more.add(Statements.revoked(ROOT, SECOND));
+        var stored = randomRecords(random);
+        var before = View.of(stored.values(), ROOT);
+        var more = new ArrayList<>(stored.values());
+        more.add(TestRecords.revoked(ROOT, FIRST));
+        more.add(TestRecords.revoked(ROOT, SECOND));
         var after = View.of(more, ROOT);
         for (int number = 0; number < NODES; number++) {
             if (before.isRevoked(key(number))) {
@@ -117,44 +113,42 @@ class ViewProperties {
         }
     }
 
-    private static Map<Slot, DecodedRecord> world(Random random) {
-        var held = new TreeMap<Slot, DecodedRecord>();
+    private static Map<Slot, DecodedRecord> randomRecords(Random random) {
+        var stored = new TreeMap<Slot, DecodedRecord>();
         for (int step = 0; step < STEPS; step++) {
-            change(held, step, random);
+            change(stored, step, random);
         }
-        return held;
+        return stored;
     }
 
-    private static Map<Scope, List<DecodedRecord>> only(
-            Map<Slot, DecodedRecord> held, Set<Scope> scopes) {
+    private static Map<Scope, List<DecodedRecord>> recordsIn(
+            Map<Slot, DecodedRecord> stored, Set<Scope> scopes) {
         var changed = new HashMap<Scope, List<DecodedRecord>>();
         scopes.forEach(scope -> changed.put(scope, new ArrayList<>()));
-        held.forEach((slot, statement) ->
+        stored.forEach((slot, record) ->
                 changed.computeIfPresent(
                         slot.scope(),
                         (_, list) -> {
-                            list.add(statement);
+                            list.add(record);
                             return list;
                         }));
         return changed;
     }
 
-    /**
-     * Removes or adds one random record and returns its scope.
-     */
-    private static Scope change(Map<Slot, DecodedRecord> held, int step, Random random) {
-        if (!held.isEmpty() && random.nextInt(5) == 0) {
-            var slots = new ArrayList<>(held.keySet());
+    /** Removes or adds one random record and returns its scope. */
+    private static Scope change(Map<Slot, DecodedRecord> stored, int step, Random random) {
+        if (!stored.isEmpty() && random.nextInt(5) == 0) {
+            var slots = new ArrayList<>(stored.keySet());
             var slot = slots.get(random.nextInt(slots.size()));
-            held.remove(slot);
+            stored.remove(slot);
             return slot.scope();
         }
-        var statement = step == 0 ? Statements.trusted(FIRST, PLANT) : draw(step, random);
-        held.put(statement.header().slot(), statement);
-        return statement.header().scope();
+        var record = step == 0 ? TestRecords.trusted(FIRST, PLANT) : randomRecord(step, random);
+        stored.put(record.header().slot(), record);
+        return record.header().scope();
     }
 
-    private static DecodedRecord draw(int step, Random random) {
+    private static DecodedRecord randomRecord(int step, Random random) {
         var authority = AUTHORITIES.get(random.nextInt(AUTHORITIES.size()));
         int node = random.nextInt(NODES);
         int publication = random.nextInt(5);
@@ -162,46 +156,51 @@ class ViewProperties {
             case 0 -> {
                 var keys = new TreeSet<>(AUTHORITIES);
                 keys.removeIf(_ -> random.nextInt(4) == 0);
-                var trust = Statements.trust(keys.toArray(RecordKey[]::new));
-                yield said(ROOT, subject("trust"), FABRIC, step, 0, trust);
+                var trust = TestRecords.trust(keys.toArray(RecordKey[]::new));
+                yield writtenBy(ROOT, subject("trust"), FABRIC, step, 0, trust);
             }
             case 1 -> {
-                var settings = Statements.settings(random.nextBoolean() ? "beijing" : "shanghai");
-                yield said(authority, subject("fabric"), FABRIC, step, publication, settings);
+                var settings = TestRecords.settings(random.nextBoolean() ? "beijing" : "shanghai");
+                yield writtenBy(authority, subject("fabric"), FABRIC, step, publication, settings);
             }
             case 2 -> {
                 var key = random.nextInt(4) == 0 ? authority : key(random.nextInt(NODES));
                 var by = AUTHORITIES.get(random.nextInt(AUTHORITIES.size()));
-                yield Statements.revoked(by, key);
+                yield TestRecords.revoked(by, key);
             }
             case 3 -> {
-                var line = Statements.line(node, random.nextInt(NODES));
+                var line = TestRecords.line(node, random.nextInt(NODES));
                 var scope = new Scope.OfCommunity("line");
-                yield said(authority, subject("community"), scope, step, publication, line);
+                yield writtenBy(authority, subject("community"), scope, step, publication, line);
             }
             case 4, 5 -> {
                 var scope = random.nextInt(3) == 0 ? new Scope.OfCommunity("line") : scope(node);
-                yield said(authority, subject("roster"), scope, step, 0, roster(node, random));
+                yield writtenBy(authority, subject("roster"), scope, step, 0, roster(node, random));
             }
             case 6, 7 -> {
                 var address = List.of(IpAddress.parse("10.99.%d.2".formatted(random.nextInt(9))));
                 var endpoint = new Payload.Endpoint(address, 500, "userspace", step);
-                yield said(key(random.nextInt(NODES)), node(node), scope(node), step, 0, endpoint);
+                yield writtenBy(
+                        key(random.nextInt(NODES)), node(node), scope(node), step, 0, endpoint);
             }
             case 8 -> {
-                var seen = new Payload.Observation(IpAddress.parse("10.99.7.7"), 4500, true);
-                yield said(key(random.nextInt(NODES)), node(node), scope(node), step, 0, seen);
+                var observation = new Payload.Observation(IpAddress.parse("10.99.7.7"), 4500, true);
+                yield writtenBy(
+                        key(random.nextInt(NODES)), node(node), scope(node), step, 0, observation);
             }
             default -> {
                 var grant =
-                        Statements.grant(
-                                node, near(node, random), near(node, random), near(node, random));
-                yield said(authority, node(node), scope(node), step, publication, grant);
+                        TestRecords.grant(
+                                node,
+                                sameOrRandom(node, random),
+                                sameOrRandom(node, random),
+                                sameOrRandom(node, random));
+                yield writtenBy(authority, node(node), scope(node), step, publication, grant);
             }
         };
     }
 
-    private static int near(int node, Random random) {
+    private static int sameOrRandom(int node, Random random) {
         return random.nextInt(4) == 0 ? random.nextInt(NODES) : node;
     }
 

@@ -2,21 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import static io.selvedge.replication.gossip.Statements.FABRIC;
-import static io.selvedge.replication.gossip.Statements.FIRST;
-import static io.selvedge.replication.gossip.Statements.OTHER_PLANT;
-import static io.selvedge.replication.gossip.Statements.PLANT;
-import static io.selvedge.replication.gossip.Statements.ROOT;
-import static io.selvedge.replication.gossip.Statements.SECOND;
-import static io.selvedge.replication.gossip.Statements.grant;
-import static io.selvedge.replication.gossip.Statements.granted;
-import static io.selvedge.replication.gossip.Statements.key;
-import static io.selvedge.replication.gossip.Statements.node;
-import static io.selvedge.replication.gossip.Statements.revoked;
-import static io.selvedge.replication.gossip.Statements.said;
-import static io.selvedge.replication.gossip.Statements.scope;
-import static io.selvedge.replication.gossip.Statements.trusted;
-import static io.selvedge.replication.gossip.Statements.view;
+import static io.selvedge.replication.gossip.TestRecords.FABRIC;
+import static io.selvedge.replication.gossip.TestRecords.FIRST;
+import static io.selvedge.replication.gossip.TestRecords.OTHER_PLANT;
+import static io.selvedge.replication.gossip.TestRecords.PLANT;
+import static io.selvedge.replication.gossip.TestRecords.ROOT;
+import static io.selvedge.replication.gossip.TestRecords.SECOND;
+import static io.selvedge.replication.gossip.TestRecords.grant;
+import static io.selvedge.replication.gossip.TestRecords.granted;
+import static io.selvedge.replication.gossip.TestRecords.key;
+import static io.selvedge.replication.gossip.TestRecords.node;
+import static io.selvedge.replication.gossip.TestRecords.revoked;
+import static io.selvedge.replication.gossip.TestRecords.scope;
+import static io.selvedge.replication.gossip.TestRecords.trusted;
+import static io.selvedge.replication.gossip.TestRecords.view;
+import static io.selvedge.replication.gossip.TestRecords.writtenBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
@@ -29,9 +29,9 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Statements;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -51,19 +51,19 @@ class ViewTest {
     private static final Scope OF_LINE = new Scope.OfCommunity("line");
 
     @Test
-    void onlyTheRootSaysWhomToTrust() {
+    void usesNewestTrustBundleOfRoot() {
         assertThat(view(granted(FIRST, 1)).grants()).isEmpty();
         assertThat(view(granted(ROOT, 1)).grants()).containsOnlyKeys(node(1));
         assertThat(view(trusted(FIRST), granted(FIRST, 1)).grants()).containsOnlyKeys(node(1));
-        var byAuthority = said(FIRST, node(9), FABRIC, Statements.trust(SECOND));
+        var byAuthority = writtenBy(FIRST, node(9), FABRIC, TestRecords.trust(SECOND));
         assertThat(view(trusted(FIRST), byAuthority, granted(SECOND, 1)).grants()).isEmpty();
-        var newer = said(ROOT, node(9), FABRIC, 2, 0, Statements.trust(SECOND));
+        var newer = writtenBy(ROOT, node(9), FABRIC, 2, 0, TestRecords.trust(SECOND));
         assertThat(view(trusted(FIRST), newer, granted(FIRST, 1), granted(SECOND, 2)).grants())
                 .as("the newer trust bundle applies")
                 .containsOnlyKeys(node(2));
     }
 
-    static Stream<Arguments> limits() {
+    static Stream<Arguments> constraints() {
         return Stream.of(
                 Arguments.of("within", grant(2), true),
                 Arguments.of("fabric address of another site", grant(2, 17, 2, 2), false),
@@ -75,17 +75,18 @@ class ViewTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("limits")
-    void aSiteAuthorityGrantsWithinItsLimits(String what, NodeGrant grant, boolean believed) {
+    @MethodSource("constraints")
+    void acceptsSiteAuthorityGrantOnlyWithinConstraints(
+            String description, NodeGrant grant, boolean accepted) {
         var view = view(ALL, granted(PLANT, 2, grant));
 
-        assertThat(view.grant(node(2)) != null).as(what).isEqualTo(believed);
+        assertThat(view.grant(node(2)) != null).as(description).isEqualTo(accepted);
     }
 
     @Test
-    void aSiteAuthoritySaysNothingElse() {
-        var settings = said(PLANT, SETTINGS, FABRIC, Statements.settings("beijing"));
-        var line = said(PLANT, LINE, OF_LINE, Statements.line(1));
+    void ignoresSettingsAndCommunitiesFromSiteAuthority() {
+        var settings = writtenBy(PLANT, SETTINGS, FABRIC, TestRecords.settings("beijing"));
+        var line = writtenBy(PLANT, LINE, OF_LINE, TestRecords.line(1));
 
         var view = view(ALL, settings, line);
 
@@ -103,14 +104,14 @@ class ViewTest {
 
     @ParameterizedTest
     @MethodSource("precedence")
-    void theHigherRankCounts(List<RecordKey> writers, RecordKey first) {
-        var statements = new ArrayList<>(List.of(ALL));
+    void prefersGrantOfHigherPriorityAuthority(List<RecordKey> writers, RecordKey first) {
+        var records = new ArrayList<>(List.of(ALL));
         for (var writer : writers) {
             var grant = grant(2, 2, 2, writer.equals(first) ? 2 : 3);
-            statements.add(said(writer, node(2), scope(2), 9 - statements.size(), 0, grant));
+            records.add(writtenBy(writer, node(2), scope(2), 9 - records.size(), 0, grant));
         }
 
-        assertThat(View.of(statements, ROOT).writerOf(key(2))).isEqualTo(node(2));
+        assertThat(View.of(records, ROOT).writerOf(key(2))).isEqualTo(node(2));
     }
 
     static Stream<Arguments> revocations() {
@@ -127,25 +128,26 @@ class ViewTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("revocations")
-    void aRevocationCountsWithinLimits(String what, RecordKey by, RecordKey key, boolean counts) {
+    void acceptsRevocationOnlyWithinConstraints(
+            String description, RecordKey by, RecordKey key, boolean accepted) {
         var view = view(ALL, granted(FIRST, 2), revoked(by, key));
 
-        assertThat(view.isRevoked(key)).as(what).isEqualTo(counts);
-        assertThat(view.grant(node(2)) == null).as(what).isEqualTo(counts);
+        assertThat(view.isRevoked(key)).as(description).isEqualTo(accepted);
+        assertThat(view.grant(node(2)) == null).as(description).isEqualTo(accepted);
     }
 
     @Test
-    void aSiteAuthorityTakesNobodysKeyByNamingIt() {
-        var lie = granted(PLANT, 2, grant(2, 2, 2, 0));
+    void siteAuthorityCannotRevokeForeignKeyByGrantingIt() {
+        var forged = granted(PLANT, 2, grant(2, 2, 2, 0));
 
-        var view = view(ALL, granted(FIRST, 0), lie, revoked(PLANT, key(0)));
+        var view = view(ALL, granted(FIRST, 0), forged, revoked(PLANT, key(0)));
 
         assertThat(view.isRevoked(key(0))).isFalse();
         assertThat(view.grants()).containsOnlyKeys(node(0));
     }
 
     @Test
-    void ofARevokedAuthorityOnlyItsRevocationsStay() {
+    void keepsOnlyRevocationsOfRevokedAuthority() {
         var view =
                 view(
                         ALL,
@@ -159,24 +161,24 @@ class ViewTest {
     }
 
     @Test
-    void noNodeIsSeenAtAnAddressOfTheOverlay() {
+    void ignoresObservationOfOverlayAddress() {
         var fabric =
-                said(
+                writtenBy(
                         FIRST,
                         new Subject("beijing", "fabric"),
                         new Scope.Fabric(),
-                        Statements.settings("beijing"));
+                        TestRecords.settings("beijing"));
         var inside = new Payload.Observation(IpAddress.parse("10.244.3.9"), 4500, true);
-        var seen = said(key(0), node(2), scope(2), inside);
+        var observed = writtenBy(key(0), node(2), scope(2), inside);
 
-        var view = view(ALL, fabric, granted(FIRST, 0), granted(FIRST, 2), seen);
+        var view = view(ALL, fabric, granted(FIRST, 0), granted(FIRST, 2), observed);
 
         assertThat(view.grants()).hasSize(2);
         assertThat(view.observation(node(2))).isNull();
     }
 
     @Test
-    void aPrefixInsideAnotherIsNotGivenTwice() {
+    void rejectsGrantWithOverlappingPodCidr() {
         var inner = granted(FIRST, 1, withPods(grant(1), "10.244.3.128/25"));
         var outer = granted(FIRST, 2, withPods(grant(2), "10.244.3.0/24"));
 
@@ -185,7 +187,7 @@ class ViewTest {
     }
 
     @Test
-    void whosePodsAreInAPrefixIsKnownWhereTheyAreOnesAlone() {
+    void findsPodCidrOwnerOnlyWhenUnique() {
         var view =
                 view(
                         ALL,
@@ -193,68 +195,88 @@ class ViewTest {
                         granted(FIRST, 2, withPods(grant(2), "10.244.3.128/25")),
                         granted(FIRST, 4, withPods(grant(4), "10.244.8.0/22")));
 
-        assertThat(view.podsIn(Cidr.parse("10.244.3.128/25"))).isEqualTo(node(2));
-        assertThat(view.podsIn(Cidr.parse("10.244.9.0/24"))).isEqualTo(node(4));
-        assertThat(view.podsIn(Cidr.parse("10.244.8.0/21"))).isEqualTo(node(4));
-        assertThat(view.podsIn(Cidr.parse("10.244.3.0/24"))).as("the prefix contains pods of two nodes").isNull();
-        assertThat(view.podsIn(Cidr.parse("10.244.12.0/24"))).as("the prefix contains no pods").isNull();
-        assertThat(view.podsIn(Cidr.parse("fd44::/64"))).isNull();
+        assertThat(view.podCidrOwner(Cidr.parse("10.244.3.128/25"))).isEqualTo(node(2));
+        assertThat(view.podCidrOwner(Cidr.parse("10.244.9.0/24"))).isEqualTo(node(4));
+        assertThat(view.podCidrOwner(Cidr.parse("10.244.8.0/21"))).isEqualTo(node(4));
+        assertThat(view.podCidrOwner(Cidr.parse("10.244.3.0/24")))
+                .as("the prefix contains pods of two nodes")
+                .isNull();
+        assertThat(view.podCidrOwner(Cidr.parse("10.244.12.0/24")))
+                .as("the prefix contains no pods")
+                .isNull();
+        assertThat(view.podCidrOwner(Cidr.parse("fd44::/64"))).isNull();
     }
 
-    private static NodeGrant withPods(NodeGrant like, String pods) {
+    private static NodeGrant withPods(NodeGrant template, String pods) {
         return new NodeGrant(
-                like.name(),
-                like.roles(),
-                like.site(),
-                like.zone(),
-                like.region(),
-                like.fabricAddress(),
+                template.name(),
+                template.roles(),
+                template.site(),
+                template.zone(),
+                template.region(),
+                template.fabricAddress(),
                 new TreeSet<>(Set.of(Cidr.parse(pods))),
-                like.publicAddresses(),
-                like.communities(),
-                like.backbone(),
-                like.recordKey(),
-                like.ikeKey());
+                template.publicAddresses(),
+                template.communities(),
+                template.backbone(),
+                template.recordKey(),
+                template.ikeKey());
     }
 
     @Test
-    void onlyTheRootSaysWhoIsAnAuthority() {
-        var stranger = key(77);
+    void ignoresTrustBundleFromUnknownWriter() {
+        var unknownKey = key(77);
         var trust = new Subject("beijing", "trust");
-        var forged = said(stranger, trust, new Scope.Fabric(), 9, 0, Statements.trust(stranger));
+        var forged =
+                writtenBy(
+                        unknownKey, trust, new Scope.Fabric(), 9, 0, TestRecords.trust(unknownKey));
 
-        var view = view(ALL, forged, granted(stranger, 3), granted(FIRST, 2));
+        var view = view(ALL, forged, granted(unknownKey, 3), granted(FIRST, 2));
 
-        assertThat(view.isAuthority(stranger)).isFalse();
+        assertThat(view.isAuthority(unknownKey)).isFalse();
         assertThat(view.grants()).containsOnlyKeys(node(2));
     }
 
     @Test
-    void aRevocationCountsInTheScopeOfAll() {
-        var hidden = said(FIRST, node(2), scope(2), new Payload.Revocation(key(2), "hidden"));
+    void ignoresRevocationOutsideFabricScope() {
+        var hidden = writtenBy(FIRST, node(2), scope(2), new Payload.Revocation(key(2), "hidden"));
 
         assertThat(view(ALL, granted(FIRST, 2), hidden).isRevoked(key(2))).isFalse();
     }
 
     /**
-     * Follows ADR 3: the root reissues the revocations that must remain, and then removes the compromised key from the trust bundle.
+     * Follows ADR 3: the root reissues the revocations that must remain, and then removes the
+     * compromised key from the trust bundle.
      */
     @Test
-    void aFallenAuthoritysWordEndsWithItsListing() {
-        var fallen = revoked(ROOT, FIRST);
-        var rightly = revoked(FIRST, key(2));
-        var byThief = said(FIRST, subjectOf(key(3)), FABRIC, 9, 0, revocation(key(3)));
-        var anew = revoked(ROOT, key(2));
+    void dropsRevocationsOfAuthorityRemovedFromTrustBundle() {
+        var authorityRevoked = revoked(ROOT, FIRST);
+        var legitimate = revoked(FIRST, key(2));
+        var byThief = writtenBy(FIRST, subjectOf(key(3)), FABRIC, 9, 0, revocation(key(3)));
+        var reissued = revoked(ROOT, key(2));
         var shorter =
-                said(ROOT, new Subject("beijing", "trust"), FABRIC, 2, 0, Statements.trust(SECOND));
-        var listed = List.of(ALL, granted(SECOND, 2), granted(SECOND, 3), fallen, rightly, byThief);
+                writtenBy(
+                        ROOT,
+                        new Subject("beijing", "trust"),
+                        FABRIC,
+                        2,
+                        0,
+                        TestRecords.trust(SECOND));
+        var listed =
+                List.of(
+                        ALL,
+                        granted(SECOND, 2),
+                        granted(SECOND, 3),
+                        authorityRevoked,
+                        legitimate,
+                        byThief);
 
         var before = View.of(listed, ROOT);
         assertThat(before.isRevoked(key(2))).isTrue();
         assertThat(before.isRevoked(key(3))).as("fails closed").isTrue();
 
         var all = new ArrayList<>(listed);
-        all.addAll(List.of(anew, shorter));
+        all.addAll(List.of(reissued, shorter));
         all.remove(ALL);
         for (int turn = 0; turn < all.size(); turn++) {
             Collections.rotate(all, 1);
@@ -312,36 +334,36 @@ class ViewTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("rosters")
-    void aRosterTellsWhatLives(
-            String what, long publication, List<Payload.Roster> rosters, boolean lives) {
-        var statements = new ArrayList<>(List.of(ALL));
-        statements.add(said(FIRST, node(2), scope(2), 1, publication, grant(2)));
+    void rosterDeterminesLiveRecords(
+            String description, long publication, List<Payload.Roster> rosters, boolean isLive) {
+        var records = new ArrayList<>(List.of(ALL));
+        records.add(writtenBy(FIRST, node(2), scope(2), 1, publication, grant(2)));
         for (var roster : rosters) {
             var subject = new Subject("beijing", "roster:" + roster.slice());
-            statements.add(said(FIRST, subject, scope(2), roster));
+            records.add(writtenBy(FIRST, subject, scope(2), roster));
         }
 
-        assertThat(View.of(statements, ROOT).grants().containsKey(node(2)))
-                .as(what)
-                .isEqualTo(lives);
+        assertThat(View.of(records, ROOT).grants().containsKey(node(2)))
+                .as(description)
+                .isEqualTo(isLive);
     }
 
     @Test
-    void aRosterSpeaksOnlyForItsWriter() {
-        var roster = said(SECOND, LINE, scope(2), roster(9, 0, 1));
+    void rosterAppliesOnlyToRecordsOfItsWriter() {
+        var roster = writtenBy(SECOND, LINE, scope(2), roster(9, 0, 1));
 
-        var view = view(ALL, said(FIRST, node(2), scope(2), 1, 3, grant(2)), roster);
+        var view = view(ALL, writtenBy(FIRST, node(2), scope(2), 1, 3, grant(2)), roster);
 
         assertThat(view.grants()).containsOnlyKeys(node(2));
     }
 
     @Test
-    void noRosterEndsARevocation() {
+    void rosterCannotDeleteRevocation() {
         var subject = new Subject("beijing", "key");
         var revocation = new Payload.Revocation(key(2), "lost");
-        var roster = said(FIRST, LINE, FABRIC, roster(9, 0, 1));
+        var roster = writtenBy(FIRST, LINE, FABRIC, roster(9, 0, 1));
 
-        var view = view(ALL, said(FIRST, subject, FABRIC, 1, 3, revocation), roster);
+        var view = view(ALL, writtenBy(FIRST, subject, FABRIC, 1, 3, revocation), roster);
 
         assertThat(view.isRevoked(key(2))).isTrue();
     }
@@ -355,50 +377,52 @@ class ViewTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("collisions")
-    void nothingIsGrantedTwice(String what, NodeGrant same) {
+    void rejectsConflictingGrant(String description, NodeGrant same) {
         var higher = view(ALL, granted(FIRST, 2), granted(FIRST, 3, same), granted(FIRST, 4));
-        assertThat(higher.grants()).as(what).containsOnlyKeys(node(2), node(4));
+        assertThat(higher.grants()).as(description).containsOnlyKeys(node(2), node(4));
 
         var lower = view(ALL, granted(PLANT, 2), granted(FIRST, 3, same));
-        assertThat(lower.grants()).as(what + ", resolved by authority priority").containsOnlyKeys(node(3));
+        assertThat(lower.grants())
+                .as(description + ", resolved by authority priority")
+                .containsOnlyKeys(node(3));
     }
 
     @Test
-    void whoeverIsShutOutShutsOutNobody() {
+    void rejectedGrantDoesNotBlockOtherGrants() {
         var third = granted(FIRST, 4, grant(4, 3, 4, 4));
 
         var view = view(ALL, granted(FIRST, 2), granted(FIRST, 3, grant(3, 3, 2, 3)), third);
 
         assertThat(view.grants()).containsOnlyKeys(node(2), node(4));
-        assertThat(view.nodeAt(Statements.address(3))).isEqualTo(node(4));
+        assertThat(view.nodeAt(TestRecords.address(3))).isEqualTo(node(4));
         assertThat(view.writerOf(key(4))).isEqualTo(node(4));
         assertThat(view.writerOf(key(3))).isNull();
     }
 
     @Test
-    void whereNodesAre() {
+    void acceptsOwnEndpointsAndConnectorObservations() {
         var view =
                 view(
                         ALL,
-                        said(FIRST, SETTINGS, FABRIC, Statements.settings("beijing")),
+                        writtenBy(FIRST, SETTINGS, FABRIC, TestRecords.settings("beijing")),
                         granted(FIRST, 0),
                         granted(FIRST, 2),
                         granted(FIRST, 3),
-                        said(key(2), node(2), scope(2), endpoint("10.99.2.2", "100.71.0.9")),
-                        said(key(2), node(3), scope(3), endpoint("10.99.3.2")),
-                        said(key(0), node(2), scope(2), observation("10.99.9.9")),
-                        said(key(2), node(3), scope(3), observation("10.99.9.9")));
+                        writtenBy(key(2), node(2), scope(2), endpoint("10.99.2.2", "100.71.0.9")),
+                        writtenBy(key(2), node(3), scope(3), endpoint("10.99.3.2")),
+                        writtenBy(key(0), node(2), scope(2), observation("10.99.9.9")),
+                        writtenBy(key(2), node(3), scope(3), observation("10.99.9.9")));
 
         assertThat(view.endpoint(node(2)))
                 .as("fabric addresses are removed")
-                .isEqualTo(new Believed<>(endpoint("10.99.2.2"), "Endpoint " + node(2) + "@1.1"));
+                .isEqualTo(new Trusted<>(endpoint("10.99.2.2"), "Endpoint " + node(2) + "@1.1"));
         assertThat(view.endpoint(node(3))).as("written by another node").isNull();
         assertThat(view.observation(node(2))).isNotNull();
         assertThat(view.observation(node(3))).as("not written by a connector").isNull();
     }
 
     @Test
-    void backbonePeersNameEachOther() {
+    void backbonePeersMustListEachOther() {
         var view =
                 view(
                         ALL,
@@ -412,12 +436,12 @@ class ViewTest {
     }
 
     @Test
-    void aNodeKeepsWhatMayConcernIt() {
+    void subscribesToScopesRelevantToNode() {
         var view =
                 view(
                         ALL,
-                        said(FIRST, SETTINGS, FABRIC, Statements.settings("beijing")),
-                        said(FIRST, LINE, OF_LINE, Statements.line(1, 20)),
+                        writtenBy(FIRST, SETTINGS, FABRIC, TestRecords.settings("beijing")),
+                        writtenBy(FIRST, LINE, OF_LINE, TestRecords.line(1, 20)),
                         granted(FIRST, 0),
                         granted(FIRST, 1, backbone(grant(1), 21)),
                         granted(FIRST, 2),
@@ -425,8 +449,8 @@ class ViewTest {
 
         assertThat(view.subscriptions(node(0))).isEqualTo(Subscriptions.ALL);
         assertThat(view.subscriptions(node(1)).scopes())
-                .containsAll(Scope.OfService.SHELVES)
-                .filteredOn(scope -> !scope.isShelf())
+                .containsAll(Scope.OfService.SHARDS)
+                .filteredOn(scope -> !scope.isServiceShard())
                 .containsExactlyInAnyOrder(
                         FABRIC,
                         new Scope.Site("plant"),
@@ -464,7 +488,7 @@ class ViewTest {
     }
 
     private static NodeGrant backbone(NodeGrant grant, Integer... peers) {
-        var backbone = new TreeSet<>(Stream.of(peers).map(Statements::node).toList());
+        var backbone = new TreeSet<>(Stream.of(peers).map(TestRecords::node).toList());
         return copy(grant, grant.roles(), grant.site(), backbone);
     }
 

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.message;
 
-/**
- * Constants and accessors for the 12-byte DNS header and other parts of the wire format.
- */
+/** Constants and accessors for the 12-byte DNS header and other parts of the wire format. */
 final class DnsHeader {
     static final int SIZE = 12;
     static final int RESPONSE = 0x8000;
@@ -19,9 +17,7 @@ final class DnsHeader {
     static final int CLASS_IN = 1;
     static final int POINTER = 0xc0;
 
-    /**
-     * The size in bytes of an OPT record without options.
-     */
+    /** The size in bytes of an OPT record without options. */
     static final int OPT_SIZE = 11;
 
     static final int DNSSEC_OK = 0x8000;
@@ -33,9 +29,7 @@ final class DnsHeader {
         return (bytes[at] & 0xff) << 8 | (bytes[at + 1] & 0xff);
     }
 
-    /**
-     * Writes a 16-bit big-endian value and returns the offset after it.
-     */
+    /** Writes a 16-bit big-endian value and returns the offset after it. */
     static int put(byte[] bytes, int at, int number) {
         bytes[at] = (byte) (number >> 8);
         bytes[at + 1] = (byte) number;

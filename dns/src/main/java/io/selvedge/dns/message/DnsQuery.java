@@ -8,17 +8,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reusable buffer that parses a client's DNS query in place. For each query, a listener fills {@link #bytes} and calls {@link #read}. Not thread-safe.
+ * A reusable buffer that parses a client's DNS query in place. For each query, a listener fills
+ * {@link #bytes} and calls {@link #read}. Not thread-safe.
  */
 public final class DnsQuery {
-    /**
-     * The maximum query size in bytes. A larger query is cut off and treated as malformed.
-     */
+    /** The maximum query size in bytes. A larger query is cut off and treated as malformed. */
     public static final int SIZE_MAX = 1_024;
 
-    /**
-     * The largest UDP payload in bytes that crosses any IPv6 path without fragmentation.
-     */
+    /** The largest UDP payload in bytes that crosses any IPv6 path without fragmentation. */
     public static final int UDP_MAX = 1_232;
 
     private static final int UDP_MIN = 512;
@@ -40,10 +37,11 @@ public final class DnsQuery {
     }
 
     /**
-     * Encodes a recursive query. {@code edns} adds an OPT record, which allows large responses and is required for the DNSSEC OK flag.
+     * Encodes a recursive query. {@code edns} adds an OPT record, which allows large responses and
+     * is required for the DNSSEC OK flag.
      */
-    public static byte[] write(int id, Asked asked, boolean edns) {
-        var name = asked.question().name().bytes();
+    public static byte[] write(int id, Request request, boolean edns) {
+        var name = request.question().name().bytes();
         var out =
                 ByteBuffer.allocate(
                         DnsHeader.SIZE + name.length + 4 + (edns ? DnsHeader.OPT_SIZE : 0));
@@ -51,31 +49,36 @@ public final class DnsQuery {
                 .putShort(
                         (short)
                                 (DnsHeader.RECURSION_DESIRED
-                                        | (asked.unchecked() ? DnsHeader.CHECKING_DISABLED : 0)));
+                                        | (request.checkingDisabled()
+                                                ? DnsHeader.CHECKING_DISABLED
+                                                : 0)));
         out.putShort((short) 1).putInt(0).putShort((short) (edns ? 1 : 0));
         out.put(name)
-                .putShort((short) asked.question().type())
+                .putShort((short) request.question().type())
                 .putShort((short) DnsHeader.CLASS_IN);
         if (edns) {
             out.put((byte) 0)
                     .putShort((short) DnsType.OPT)
                     .putShort((short) UDP_MAX)
-                    .putInt(asked.dnssec() ? DnsHeader.DNSSEC_OK : 0);
+                    .putInt(request.dnssec() ? DnsHeader.DNSSEC_OK : 0);
         }
         return out.array();
     }
 
     /**
-     * A question with the flags that affect its answer: DNSSEC OK (RFC 3225) and Checking Disabled (RFC 4035).
+     * A question with the flags that affect its answer: DNSSEC OK (RFC 3225) and Checking Disabled
+     * (RFC 4035).
      */
-    public record Asked(Question question, boolean dnssec, boolean unchecked) {}
+    public record Request(Question question, boolean dnssec, boolean checkingDisabled) {}
 
     public byte[] bytes() {
         return bytes;
     }
 
     /**
-     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data. Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if no response must be sent, because the message is too short or is itself a response.
+     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data.
+     * Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if
+     * no response must be sent, because the message is too short or is itself a response.
      */
     public @Nullable Rcode read(int length) {
         size = length;
@@ -86,9 +89,9 @@ public final class DnsQuery {
         if (length < DnsHeader.SIZE || (flags() & DnsHeader.RESPONSE) != 0) {
             return null;
         }
-        boolean asks = DnsHeader.get(bytes, 4) == 1 && readQuestion();
+        boolean hasQuestion = DnsHeader.get(bytes, 4) == 1 && readQuestion();
         var rest =
-                asks && DnsHeader.get(bytes, 6) == 0 && DnsHeader.get(bytes, 8) == 0
+                hasQuestion && DnsHeader.get(bytes, 6) == 0 && DnsHeader.get(bytes, 8) == 0
                         ? readAdditional()
                         : Rcode.FORMERR;
         return (flags() & DnsHeader.OPCODE) != 0 ? Rcode.NOTIMP : rest;
@@ -163,26 +166,23 @@ public final class DnsQuery {
         return copy;
     }
 
-    /**
-     * Returns the question, or null if it is missing or malformed.
-     */
+    /** Returns the question, or null if it is missing or malformed. */
     public @Nullable Question question() {
         return questionEnd == DnsHeader.SIZE ? null : new DnsReader(bytes).question(DnsHeader.SIZE);
     }
 
     /**
-     * Returns the question and its flags. Like the methods below, it requires that {@link #read} returned {@code NOERROR}.
+     * Returns the question and its flags. Like the methods below, it requires that {@link #read}
+     * returned {@code NOERROR}.
      */
-    public Asked asked() {
-        return new Asked(
+    public Request request() {
+        return new Request(
                 Objects.requireNonNull(question()),
                 dnssec,
                 (flags() & DnsHeader.CHECKING_DISABLED) != 0);
     }
 
-    /**
-     * Returns whether the query has the class IN and is not a zone transfer.
-     */
+    /** Returns whether the query has the class IN and is not a zone transfer. */
     public boolean isOrdinary() {
         int type = DnsHeader.get(bytes, questionEnd - 4);
         return DnsHeader.get(bytes, questionEnd - 2) == DnsHeader.CLASS_IN
@@ -190,9 +190,7 @@ public final class DnsQuery {
                 && type != DnsType.IXFR;
     }
 
-    /**
-     * Returns a cache key that consists of the lower-cased name and the type.
-     */
+    /** Returns a cache key that consists of the lower-cased name and the type. */
     public byte[] key() {
         var key = Arrays.copyOfRange(bytes, DnsHeader.SIZE, questionEnd - 2);
         for (int i = 0; i < key.length - 2; i++) {
@@ -201,17 +199,16 @@ public final class DnsQuery {
         return key;
     }
 
-    /**
-     * Returns a hash code that is equal for all queries with the same {@link #key}.
-     */
+    /** Returns a hash code that is equal for all queries with the same {@link #key}. */
     public int hash() {
         return hash;
     }
 
     /**
-     * Returns whether the query's {@link #key} equals the given key. Does not allocate if the query matches and its name is in lower case.
+     * Returns whether the query's {@link #key} equals the given key. Does not allocate if the query
+     * matches and its name is in lower case.
      */
-    public boolean has(byte[] key) {
+    public boolean hasKey(byte[] key) {
         if (key.length != questionEnd - 2 - DnsHeader.SIZE) {
             return false;
         }
@@ -227,15 +224,14 @@ public final class DnsQuery {
         return size;
     }
 
-    /**
-     * Returns the size in bytes of the largest UDP response that the client accepts.
-     */
+    /** Returns the size in bytes of the largest UDP response that the client accepts. */
     public int udpLimit() {
         return Math.max(udpSize, UDP_MIN);
     }
 
     /**
-     * Returns the DNS cookie: the 8-byte client cookie, followed by the server cookie if there is one. Returns null if the query has no cookie option.
+     * Returns the DNS cookie: the 8-byte client cookie, followed by the server cookie if there is
+     * one. Returns null if the query has no cookie option.
      */
     public byte @Nullable [] cookie() {
         return cookie;

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Parses one DNS message sequentially. Malformed input causes an {@link IllegalArgumentException} or one of the exceptions of {@link ByteBuffer}.
+ * Parses one DNS message sequentially. Malformed input causes an {@link IllegalArgumentException}
+ * or one of the exceptions of {@link ByteBuffer}.
  */
 final class DnsReader {
     private final ByteBuffer in;
@@ -21,9 +22,9 @@ final class DnsReader {
     }
 
     static List<DomainName> namesOf(ResourceRecord record) {
-        var names = DnsType.names(record.type());
+        var names = DnsType.nameLayout(record.type());
         var reader = new DnsReader(record.rdata().toArray());
-        reader.in.position(names.after());
+        reader.in.position(names.offset());
         return Stream.generate(reader::name).limit(names.count()).toList();
     }
 
@@ -43,7 +44,7 @@ final class DnsReader {
         require(question == null || in.getChar() == DnsHeader.CLASS_IN);
         var rcode = Rcode.of(flags & DnsHeader.RCODE);
         if ((flags & DnsHeader.TRUNCATED) != 0) {
-            return new DnsResponse(in.getChar(0), true, question, Sections.empty(rcode));
+            return new DnsResponse(in.getChar(0), true, question, DnsSections.empty(rcode));
         }
         boolean referral =
                 rcode == Rcode.NOERROR
@@ -53,7 +54,7 @@ final class DnsReader {
                 in.getChar(0),
                 false,
                 question,
-                new Sections(
+                new DnsSections(
                         referral ? Rcode.REFUSED : rcode,
                         records(in.getChar(6)),
                         records(in.getChar(8)),
@@ -61,18 +62,19 @@ final class DnsReader {
     }
 
     /**
-     * Reads the records of a section. OPT records, which apply to a single hop, and records of classes other than IN are skipped.
+     * Reads the records of a section. OPT records, which apply to a single hop, and records of
+     * classes other than IN are skipped.
      */
     private List<ResourceRecord> records(int count) {
         var records = new ArrayList<ResourceRecord>();
         for (int i = 0; i < count; i++) {
             var name = name();
             int type = in.getChar();
-            int ofClass = in.getChar();
+            int recordClass = in.getChar();
             int ttl = in.getInt();
             var rdata = rdata(type, in.getChar());
             require(type != DnsType.OPT || ttl >>> 24 == 0);
-            if (ofClass == DnsHeader.CLASS_IN && type != DnsType.OPT) {
+            if (recordClass == DnsHeader.CLASS_IN && type != DnsType.OPT) {
                 records.add(new ResourceRecord(name, type, Math.max(0, ttl), rdata));
             }
         }
@@ -81,9 +83,9 @@ final class DnsReader {
 
     private Bytes rdata(int type, int length) {
         int end = in.position() + length;
-        var names = DnsType.names(type);
+        var names = DnsType.nameLayout(type);
         var out = new ByteArrayOutputStream();
-        out.writeBytes(take(names.after()));
+        out.writeBytes(take(names.offset()));
         for (int i = 0; i < names.count(); i++) {
             out.writeBytes(name().bytes());
         }
@@ -100,18 +102,18 @@ final class DnsReader {
 
     private DomainName name() {
         var labels = new ArrayList<String>();
-        int behind = -1;
+        int resumeAt = -1;
         for (int steps = 0, length = in.get() & 0xff; length != 0; length = in.get() & 0xff) {
             require(++steps <= DomainName.SIZE_MAX);
             if (length < DnsHeader.POINTER) {
                 labels.add(new String(take(length), StandardCharsets.ISO_8859_1));
             } else {
                 int to = (length - DnsHeader.POINTER) << 8 | (in.get() & 0xff);
-                behind = behind < 0 ? in.position() : behind;
+                resumeAt = resumeAt < 0 ? in.position() : resumeAt;
                 in.position(to);
             }
         }
-        in.position(behind < 0 ? in.position() : behind);
+        in.position(resumeAt < 0 ? in.position() : resumeAt);
         return new DomainName(labels);
     }
 

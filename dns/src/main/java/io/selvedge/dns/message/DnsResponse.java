@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A parsed response from an upstream DNS server.
+ *
  * @param question the echoed question; null if the server omitted it, as some do in error responses
- * @param sections the content, which is empty if the response is truncated; a referral from a non-recursive server is mapped to {@code REFUSED}
+ * @param sections the content, which is empty if the response is truncated; a referral from a
+ *     non-recursive server is mapped to {@code REFUSED}
  */
 public record DnsResponse(
-        int id, boolean truncated, @Nullable Question question, Sections sections) {
-    /**
-     * Parses arbitrary bytes, and returns null if they are not a valid DNS response.
-     */
+        int id, boolean truncated, @Nullable Question question, DnsSections sections) {
+    /** Parses arbitrary bytes, and returns null if they are not a valid DNS response. */
     public static @Nullable DnsResponse parse(byte[] bytes) {
         try {
             return new DnsReader(bytes).response();

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The numeric DNS record types. Queries for any type from 0 to 65535 can be forwarded, including unknown types (RFC 3597).
+ * The numeric DNS record types. Queries for any type from 0 to 65535 can be forwarded, including
+ * unknown types (RFC 3597).
  */
 public final class DnsType {
     public static final int A = 1;
@@ -24,7 +25,7 @@ public final class DnsType {
     static final int OPT = 41;
     static final int IXFR = 251;
     static final int AXFR = 252;
-    private static final Map<String, Integer> NAMED =
+    private static final Map<String, Integer> BY_NAME =
             Map.of(
                     "A", A, "NS", NS, "CNAME", CNAME, "SOA", SOA, "PTR", PTR, "MX", MX, "TXT", TXT,
                     "AAAA", AAAA, "SRV", SRV, "ANY", ANY);
@@ -32,31 +33,31 @@ public final class DnsType {
     private DnsType() {}
 
     /**
-     * Describes where the RDATA of a record type contains domain names, which may arrive compressed (RFC 3597, section 4).
+     * Describes where the RDATA of a record type contains domain names, which may arrive compressed
+     * (RFC 3597, section 4).
+     *
      * @param offset the number of bytes before the first name
      * @param compressed whether the names may be compressed when they are sent
      */
-    record Names(int after, int count, boolean compressed) {}
+    record NameLayout(int offset, int count, boolean compressed) {}
 
-    static Names names(int type) {
+    static NameLayout nameLayout(int type) {
         return switch (type) {
-            case NS, 3, 4, CNAME, 7, 8, 9, PTR -> new Names(0, 1, true);
-            case SOA, 14 -> new Names(0, 2, true);
-            case MX -> new Names(2, 1, true);
-            case 17 -> new Names(0, 2, false);
-            case 18, 21, 36 -> new Names(2, 1, false);
-            case 26 -> new Names(2, 2, false);
-            case SRV -> new Names(6, 1, false);
-            case 39 -> new Names(0, 1, false);
-            default -> new Names(0, 0, false);
+            case NS, 3, 4, CNAME, 7, 8, 9, PTR -> new NameLayout(0, 1, true);
+            case SOA, 14 -> new NameLayout(0, 2, true);
+            case MX -> new NameLayout(2, 1, true);
+            case 17 -> new NameLayout(0, 2, false);
+            case 18, 21, 36 -> new NameLayout(2, 1, false);
+            case 26 -> new NameLayout(2, 2, false);
+            case SRV -> new NameLayout(6, 1, false);
+            case 39 -> new NameLayout(0, 1, false);
+            default -> new NameLayout(0, 0, false);
         };
     }
 
-/**
-     * Returns the mnemonic of a record type, or the generic form such as {@code TYPE65}.
-     */
+    /** Returns the mnemonic of a record type, or the generic form such as {@code TYPE65}. */
     public static String name(int type) {
-        return NAMED.entrySet().stream()
+        return BY_NAME.entrySet().stream()
                 .filter(each -> each.getValue() == type)
                 .map(Map.Entry::getKey)
                 .findFirst()
@@ -65,18 +66,21 @@ public final class DnsType {
 
     /**
      * Parses a record type in the format of {@link #name}, ignoring case.
-     * @throws IllegalArgumentException if the text is not a known type; the message lists the valid types
+     *
+     * @throws IllegalArgumentException if the text is not a known type; the message lists the valid
+     *     types
      */
     public static int parse(String text) {
         var name = text.toUpperCase(Locale.ROOT);
         var type =
                 name.matches("TYPE[0-9]{1,4}")
                         ? Integer.valueOf(name.substring("TYPE".length()))
-                        : NAMED.get(name);
+                        : BY_NAME.get(name);
         if (type == null) {
             throw new IllegalArgumentException(
-                    ("unknown DNS record type '%s': use one of %s, or a number in" + " the form TYPE65")
-                            .formatted(text, new TreeSet<>(NAMED.keySet())));
+                    ("unknown DNS record type '%s': use one of %s, or a number in"
+                                    + " the form TYPE65")
+                            .formatted(text, new TreeSet<>(BY_NAME.keySet())));
         }
         return type;
     }

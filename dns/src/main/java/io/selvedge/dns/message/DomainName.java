@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fully qualified domain name, normalized to lower case (RFC 4343).
- * @param labels the labels from left to right, without the root label; each character represents one byte
+ *
+ * @param labels the labels from left to right, without the root label; each character represents
+ *     one byte
  */
 public record DomainName(List<String> labels) {
     public static final DomainName ROOT = new DomainName(List.of());
@@ -24,26 +26,26 @@ public record DomainName(List<String> labels) {
 
     public DomainName {
         labels = labels.stream().map(DomainName::lower).toList();
-        if (!fit(labels)) {
+        if (!areValid(labels)) {
             throw new IllegalArgumentException(
-                    ("invalid domain name '%s': each label must have 1 to 63" + " characters and the name at most 253")
+                    ("invalid domain name '%s': each label must have 1 to 63"
+                                    + " characters and the name at most 253")
                             .formatted(String.join(".", labels)));
         }
     }
 
     /**
      * Parses a domain name with or without a trailing dot.
+     *
      * @throws IllegalArgumentException if a label is empty, or a label or the name is too long
      */
     public static DomainName parse(String text) {
         return new DomainName(split(text));
     }
 
-    /**
-     * Parses a domain name with or without a trailing dot, or returns null if it is invalid.
-     */
+    /** Parses a domain name with or without a trailing dot, or returns null if it is invalid. */
     public static @Nullable DomainName tryParse(String text) {
-        return ROOT.below(split(text));
+        return ROOT.prepend(split(text));
     }
 
     private static List<String> split(String text) {
@@ -52,7 +54,8 @@ public record DomainName(List<String> labels) {
     }
 
     /**
-     * Returns the reverse-lookup name at which the PTR record of an address is found (RFC 1035, section 3.5; RFC 3596, section 2.5).
+     * Returns the reverse-lookup name at which the PTR record of an address is found (RFC 1035,
+     * section 3.5; RFC 3596, section 2.5).
      */
     public static DomainName reverse(IpAddress address) {
         var labels = new ArrayList<String>();
@@ -65,13 +68,13 @@ public record DomainName(List<String> labels) {
                             : List.of(String.valueOf(each & 0xff)));
         }
         return Objects.requireNonNull(
-                (address.isV6() ? REVERSE_V6 : REVERSE_V4).below(labels.reversed()));
+                (address.isV6() ? REVERSE_V6 : REVERSE_V4).prepend(labels.reversed()));
     }
 
     /**
      * Returns the address whose {@link #reverse} name this is, or null if this is not such a name.
      */
-    public @Nullable IpAddress reversed() {
+    public @Nullable IpAddress toAddress() {
         boolean v6 = isIn(REVERSE_V6) && labels.size() == 32 + 2;
         if (!v6 && !(isIn(REVERSE_V4) && labels.size() == 4 + 2)) {
             return null;
@@ -91,30 +94,24 @@ public record DomainName(List<String> labels) {
     /**
      * Returns this name with the given labels prepended, or null if the result is not a valid name.
      */
-    public @Nullable DomainName below(List<String> more) {
+    public @Nullable DomainName prepend(List<String> more) {
         var all = new ArrayList<>(more);
         all.addAll(labels);
-        return fit(all) ? new DomainName(all) : null;
+        return areValid(all) ? new DomainName(all) : null;
     }
 
-    /**
-     * Returns whether this name equals the zone's name or is a subdomain of it.
-     */
+    /** Returns whether this name equals the zone's name or is a subdomain of it. */
     public boolean isIn(DomainName zone) {
         int more = labels.size() - zone.labels.size();
         return more >= 0 && labels.subList(more, labels.size()).equals(zone.labels);
     }
 
-    /**
-     * Returns the labels of this name relative to a zone that contains it.
-     */
-    public List<String> within(DomainName zone) {
+    /** Returns the labels of this name relative to a zone that contains it. */
+    public List<String> relativeTo(DomainName zone) {
         return labels.subList(0, labels.size() - zone.labels.size());
     }
 
-    /**
-     * Returns the name in wire format, without compression.
-     */
+    /** Returns the name in wire format, without compression. */
     byte[] bytes() {
         var out = new ByteArrayOutputStream();
         for (var label : labels) {
@@ -125,7 +122,7 @@ public record DomainName(List<String> labels) {
         return out.toByteArray();
     }
 
-    private static boolean fit(List<String> labels) {
+    private static boolean areValid(List<String> labels) {
         int size = 1;
         for (var label : labels) {
             if (label.isEmpty() || label.length() > LABEL_MAX) {
@@ -149,7 +146,8 @@ public record DomainName(List<String> labels) {
     }
 
     /**
-     * Returns the name in zone file notation. Special characters are escaped, so the result is safe to print.
+     * Returns the name in zone file notation. Special characters are escaped, so the result is safe
+     * to print.
      */
     @Override
     public String toString() {

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.message;
 
-/**
- * The name and record type of a DNS question. The class is always IN.
- */
+/** The name and record type of a DNS question. The class is always IN. */
 public record Question(DomainName name, int type) {
     @Override
     public String toString() {

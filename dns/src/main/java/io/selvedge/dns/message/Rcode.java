@@ -4,9 +4,7 @@ package io.selvedge.dns.message;
 
 import java.util.stream.Stream;
 
-/**
- * The DNS response codes that Selvedge uses (RFC 6895, section 2.3).
- */
+/** The DNS response codes that Selvedge uses (RFC 6895, section 2.3). */
 public enum Rcode {
     NOERROR(0),
     FORMERR(1),
@@ -27,7 +25,8 @@ public enum Rcode {
     }
 
     /**
-     * Returns the response code with the given number. Unknown numbers are treated as {@code SERVFAIL}.
+     * Returns the response code with the given number. Unknown numbers are treated as {@code
+     * SERVFAIL}.
      */
     static Rcode of(int number) {
         return Stream.of(values())

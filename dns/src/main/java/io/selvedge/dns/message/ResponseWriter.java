@@ -5,42 +5,33 @@ package io.selvedge.dns.message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the DNS response for a query and its answer into a buffer that is reused for the next response. Not thread-safe.
+ * Encodes the DNS response for a query and its answer into a buffer that is reused for the next
+ * response. Not thread-safe.
  */
 public final class ResponseWriter {
-    /**
-     * The maximum size of a DNS message in bytes, which is possible only over TCP.
-     */
+    /** The maximum size of a DNS message in bytes, which is possible only over TCP. */
     public static final int SIZE_MAX = 0xffff;
 
-    /**
-     * The EDNS option for the Extended DNS Error "Stale Answer" (RFC 8914).
-     */
-    private static final byte[] STALE = {0, 15, 0, 2, 0, 3};
+    /** The EDNS option for the Extended DNS Error "Stale Answer" (RFC 8914). */
+    private static final byte[] STALE_ANSWER_OPTION = {0, 15, 0, 2, 0, 3};
 
-    private static final WireAnswer NOTHING = WireAnswer.empty(Rcode.NOERROR);
+    private static final WireAnswer EMPTY_ANSWER = WireAnswer.empty(Rcode.NOERROR);
 
     private final byte[] out = new byte[SIZE_MAX + 1];
-    private int turn;
+    private int rotationSeed;
 
-    /**
-     * The combinations of the Authoritative Answer and Recursion Available flags in a response.
-     */
-    public enum Stance {
-        /**
-         * The server is authoritative for the name and offers recursion.
-         */
-        OWN(DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE),
+    /** The combinations of the Authoritative Answer and Recursion Available flags in a response. */
+    public enum ServerFlags {
+        /** The server is authoritative for the name and offers recursion. */
+        AUTHORITATIVE_RECURSIVE(DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE),
         FORWARDED(DnsHeader.RECURSION_AVAILABLE),
-        /**
-         * The server is authoritative for the name and does not offer recursion to this client.
-         */
-        OWN_ALONE(DnsHeader.AUTHORITATIVE),
+        /** The server is authoritative for the name and does not offer recursion to this client. */
+        AUTHORITATIVE_ONLY(DnsHeader.AUTHORITATIVE),
         NONE(0);
 
         private final int flags;
 
-        Stance(int flags) {
+        ServerFlags(int flags) {
             this.flags = flags;
         }
     }
@@ -50,16 +41,26 @@ public final class ResponseWriter {
     }
 
     /**
-     * Writes a response and returns its size in bytes. If the response would exceed the limit, the additional section is dropped first. If it is still too large, it is truncated after the last record that fits.
+     * Writes a response and returns its size in bytes. If the response would exceed the limit, the
+     * additional section is dropped first. If it is still too large, it is truncated after the last
+     * record that fits.
+     *
      * @param limit the maximum size in bytes, which must be at least the size of the query
      * @param cookie the DNS cookie to return, or null; it is omitted if it does not fit
      */
     public int write(
-            DnsQuery query, WireAnswer answer, Stance stance, int limit, byte @Nullable [] cookie) {
+            DnsQuery query,
+            WireAnswer answer,
+            ServerFlags serverFlags,
+            int limit,
+            byte @Nullable [] cookie) {
         int start = query.questionEnd();
-        int opt = query.hasEdns() ? DnsHeader.OPT_SIZE + (answer.stale ? STALE.length : 0) : 0;
-        var baked = cookie != null && start + opt + 4 + cookie.length <= limit ? cookie : null;
-        int room = limit - start - opt - (baked == null ? 0 : 4 + baked.length);
+        int opt =
+                query.hasEdns()
+                        ? DnsHeader.OPT_SIZE + (answer.stale ? STALE_ANSWER_OPTION.length : 0)
+                        : 0;
+        var sentCookie = cookie != null && start + opt + 4 + cookie.length <= limit ? cookie : null;
+        int room = limit - start - opt - (sentCookie == null ? 0 : 4 + sentCookie.length);
         int needed = answer.answers + answer.authorities;
         int records = answer.body.length <= room ? answer.records : fitting(answer, needed, room);
         int answers = Math.min(records, answer.answers);
@@ -69,7 +70,7 @@ public final class ResponseWriter {
                 out,
                 2,
                 DnsHeader.RESPONSE
-                        | stance.flags
+                        | serverFlags.flags
                         | (query.flags()
                                 & (DnsHeader.OPCODE
                                         | DnsHeader.RECURSION_DESIRED
@@ -82,21 +83,22 @@ public final class ResponseWriter {
         DnsHeader.put(out, 10, records - answers - authorities + (opt == 0 ? 0 : 1));
         copy(answer, start);
         int end = start + answer.end(records);
-        return opt == 0 ? end : edns(end, query, answer, baked);
+        return opt == 0 ? end : edns(end, query, answer, sentCookie);
     }
 
     /**
-     * Writes an empty response with the TC flag, which makes the client retry over TCP, and returns its size in bytes.
+     * Writes an empty response with the TC flag, which makes the client retry over TCP, and returns
+     * its size in bytes.
      */
     public int truncate(DnsQuery query) {
-        int size = write(query, NOTHING, Stance.NONE, query.size(), null);
+        int size = write(query, EMPTY_ANSWER, ServerFlags.NONE, query.size(), null);
         DnsHeader.put(out, 2, DnsHeader.get(out, 2) | DnsHeader.TRUNCATED);
         return size;
     }
 
-    private static int fitting(WireAnswer answer, int most, int room) {
+    private static int fitting(WireAnswer answer, int limit, int room) {
         int records = 0;
-        while (records < most && answer.end(records + 1) <= room) {
+        while (records < limit && answer.end(records + 1) <= room) {
             records++;
         }
         return records;
@@ -104,14 +106,14 @@ public final class ResponseWriter {
 
     private void copy(WireAnswer answer, int to) {
         System.arraycopy(answer.body, 0, out, to, answer.body.length);
-        if (answer.alike > 1) {
+        if (answer.rotatable > 1) {
             // Rotate pseudo-randomly. With plain round robin, a client that alternates between two
             // names would always get the same order.
-            turn = turn * 1_664_525 + 1_013_904_223;
-            int all = answer.end(answer.alike);
-            int passed = answer.end((turn >>> 16) % answer.alike);
-            System.arraycopy(answer.body, passed, out, to, all - passed);
-            System.arraycopy(answer.body, 0, out, to + all - passed, passed);
+            rotationSeed = rotationSeed * 1_664_525 + 1_013_904_223;
+            int all = answer.end(answer.rotatable);
+            int offset = answer.end((rotationSeed >>> 16) % answer.rotatable);
+            System.arraycopy(answer.body, offset, out, to, all - offset);
+            System.arraycopy(answer.body, 0, out, to + all - offset, offset);
         }
     }
 
@@ -129,7 +131,7 @@ public final class ResponseWriter {
                             cookie);
         }
         if (answer.stale) {
-            at = append(at, STALE);
+            at = append(at, STALE_ANSWER_OPTION);
         }
         DnsHeader.put(out, start + DnsHeader.OPT_SIZE - 2, at - start - DnsHeader.OPT_SIZE);
         return at;

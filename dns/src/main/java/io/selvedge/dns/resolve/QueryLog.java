@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the most recent DNS responses, but only while a reader keeps polling the log. Must be used only on the responder's thread.
+ * Records the most recent DNS responses, but only while a reader keeps polling the log. Must be
+ * used only on the responder's thread.
  */
 public final class QueryLog {
     private static final int ENTRIES_MAX = 500;
-    private static final long LOOK_MILLIS = 3_000;
+    private static final long WATCH_MILLIS = 3_000;
 
-    private final ResolverIo outside;
+    private final ResolverIo io;
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
     private boolean watched;
     private long until;
@@ -25,7 +26,9 @@ public final class QueryLog {
 
     /**
      * One logged DNS response.
-     * @param number a sequence number that increases by one per response, so that a reader can detect missed entries
+     *
+     * @param number a sequence number that increases by one per response, so that a reader can
+     *     detect missed entries
      * @param question the question; null if it could not be parsed
      */
     public record Entry(
@@ -34,30 +37,31 @@ public final class QueryLog {
             boolean tcp,
             @Nullable Question question,
             Rcode rcode,
-            Origin origin) {}
+            ResponseOrigin origin) {}
 
-    QueryLog(ResolverIo outside) {
-        this.outside = outside;
+    QueryLog(ResolverIo io) {
+        this.io = io;
     }
 
     /**
-     * Returns the entries from the given sequence number on, and enables logging for the next three seconds.
+     * Returns the entries from the given sequence number on, and enables logging for the next three
+     * seconds.
      */
     public List<Entry> from(long number) {
         expire();
         watched = true;
-        until = outside.millis() + LOOK_MILLIS;
+        until = io.millis() + WATCH_MILLIS;
         return entries.stream().filter(each -> each.number() >= number).toList();
     }
 
-    void add(DnsQuery query, DnsClient asker, Rcode rcode, Origin origin) {
+    void add(DnsQuery query, DnsClient requester, Rcode rcode, ResponseOrigin origin) {
         expire();
         if (watched) {
             entries.addLast(
                     new Entry(
                             next++,
-                            asker.client().address(),
-                            asker.isStream(),
+                            requester.client().address(),
+                            requester.isTcp(),
                             query.question(),
                             rcode,
                             origin));
@@ -68,7 +72,7 @@ public final class QueryLog {
     }
 
     private void expire() {
-        if (watched && outside.millis() > until) {
+        if (watched && io.millis() > until) {
             watched = false;
             entries.clear();
         }

@@ -11,19 +11,24 @@ import java.util.Map;
 
 /**
  * The settings of a node's DNS resolver: zones, forwarding, stale answers and rate limits.
- * @param forwards the upstream servers for specific zones; an entry for the root zone replaces the host's name servers
- * @param serveStale the time after expiry during which a cached answer is served if no upstream server answers (RFC 8767)
- * @param lastKnownGood whether a stale positive answer is also served when the upstream servers now return a negative answer
+ *
+ * @param forwards the upstream servers for specific zones; an entry for the root zone replaces the
+ *     host's name servers
+ * @param serveStale the time after expiry during which a cached answer is served if no upstream
+ *     server answers (RFC 8767)
+ * @param lastKnownGood whether a stale positive answer is also served when the upstream servers now
+ *     return a negative answer
  * @param podRate the maximum number of UDP responses per second to one pod; 0 for no limit
- * @param externalRate the maximum number of UDP responses per second to one external network (a /24 or /56); 0 for no limit
+ * @param externalRate the maximum number of UDP responses per second to one external network (a /24
+ *     or /56); 0 for no limit
  */
 public record ResolveSettings(
         ZoneSettings zones,
         Map<DomainName, List<InetSocketAddress>> forwards,
-        Duration stale,
+        Duration serveStale,
         boolean lastKnownGood,
         int podRate,
-        int strangerRate) {
+        int externalRate) {
     public ResolveSettings {
         forwards = Map.copyOf(forwards);
     }

@@ -7,37 +7,35 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides a {@link Responder} with a clock, randomness, timers and upstream sockets. All calls and callbacks run on the responder's thread, and a callback never runs before the call that registered it has returned.
+ * Provides a {@link DnsResponder} with a clock, randomness, timers and upstream sockets. All calls
+ * and callbacks run on the responder's thread, and a callback never runs before the call that
+ * registered it has returned.
  */
 public interface ResolverIo {
     /**
-     * A handle for cancelling a timer or an upstream query. No callback runs after cancellation, and cancelling more than once is allowed.
+     * A handle for cancelling a timer or an upstream query. No callback runs after cancellation,
+     * and cancelling more than once is allowed.
      */
-    interface Begun {
-        void end();
+    interface Cancellable {
+        void cancel();
     }
 
-    /**
-     * Returns the time in milliseconds on a monotonic clock.
-     */
+    /** Returns the time in milliseconds on a monotonic clock. */
     long millis();
 
-    /**
-     * Returns a cryptographically secure random number.
-     */
+    /** Returns a cryptographically secure random number. */
     long random();
 
-/**
-     * Schedules a task to run once after the given delay in milliseconds.
-     */
-    Begun after(long millis, Runnable task);
+    /** Schedules a task to run once after the given delay in milliseconds. */
+    Cancellable schedule(long millis, Runnable task);
 
     /**
-     * Sends a query to an upstream server from a new source port. {@code onResponse} receives every message that comes back, or null if the socket fails or closes.
+     * Sends a query to an upstream server from a new source port. {@code onResponse} receives every
+     * message that comes back, or null if the socket fails or closes.
      */
-    Begun ask(
+    Cancellable sendQuery(
             InetSocketAddress upstream,
             boolean tcp,
             byte[] query,
-            Consumer<byte @Nullable []> heard);
+            Consumer<byte @Nullable []> onResponse);
 }

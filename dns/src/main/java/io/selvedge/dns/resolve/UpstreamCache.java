@@ -2,46 +2,44 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
-import io.selvedge.dns.message.DnsQuery.Asked;
+import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.dns.message.Sections;
 import io.selvedge.dns.message.WireAnswer;
 import java.util.LinkedHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches answers from upstream DNS servers, including expired ones that can be served stale. Names that do not exist use a separate partition, so that a flood of such queries cannot evict existing names.
+ * Caches answers from upstream DNS servers, including expired ones that can be served stale. Names
+ * that do not exist use a separate partition, so that a flood of such queries cannot evict existing
+ * names.
  */
 final class UpstreamCache {
     private static final int TTL_MAX = 3_600;
     private static final int NEGATIVE_TTL_MAX = 60;
 
-    private final Room found = new Room(2 << 20);
-    private final Room missing = new Room(1 << 19);
+    private final LruPartition found = new LruPartition(2 << 20);
+    private final LruPartition missing = new LruPartition(1 << 19);
 
-    /**
-     * A cached answer with its arrival time and lifetime in milliseconds.
-     */
-    static final class Kept {
+    /** A cached answer with its arrival time and lifetime in milliseconds. */
+    static final class CachedAnswer {
         final WireAnswer answer;
         final boolean positive;
-        final long at;
-        final long millis;
+        final long receivedAt;
+        final long ttlMillis;
 
-        /**
-         * The time before which the upstream servers are not queried for a fresh answer.
-         */
-        long quietUntil = Long.MIN_VALUE;
+        /** The time before which the upstream servers are not queried for a fresh answer. */
+        long retryAt = Long.MIN_VALUE;
 
-        Kept(WireAnswer answer, boolean positive, long at, long millis) {
+        CachedAnswer(WireAnswer answer, boolean positive, long receivedAt, long ttlMillis) {
             this.answer = answer;
             this.positive = positive;
-            this.at = at;
-            this.millis = millis;
+            this.receivedAt = receivedAt;
+            this.ttlMillis = ttlMillis;
         }
 
         boolean isFailure() {
@@ -49,16 +47,17 @@ final class UpstreamCache {
         }
 
         /**
-         * Creates a cache entry with capped TTLs. A negative answer without an SOA record expires immediately.
+         * Creates a cache entry with capped TTLs. A negative answer without an SOA record expires
+         * immediately.
          */
-        static Kept of(Question question, Sections sections, long now) {
+        static CachedAnswer of(Question question, DnsSections sections, long now) {
             boolean positive =
                     sections.rcode() == Rcode.NOERROR
                             && sections.answers().stream()
                                     .anyMatch(each ->
                                             each.type() == question.type()
                                                     || question.type() == DnsType.ANY);
-            int most =
+            int maxTtl =
                     positive
                             ? TTL_MAX
                             : Math.min(
@@ -68,59 +67,58 @@ final class UpstreamCache {
                                             .mapToInt(ResourceRecord::negativeTtl)
                                             .findFirst()
                                             .orElse(0));
-            var bounded = sections.with(each -> each.lasting(Math.min(each.ttl(), most)));
+            var bounded = sections.map(each -> each.withTtl(Math.min(each.ttl(), maxTtl)));
             int seconds =
                     Stream.concat(bounded.answers().stream(), bounded.authority().stream())
                             .mapToInt(ResourceRecord::ttl)
                             .min()
                             .orElse(0);
-            return new Kept(
+            return new CachedAnswer(
                     new WireAnswer(question.name(), bounded, 0), positive, now, 1_000L * seconds);
         }
     }
 
-    @Nullable Kept get(Asked asked) {
-        var kept = found.entries.get(asked);
-        return kept == null ? missing.entries.get(asked) : kept;
+    @Nullable CachedAnswer get(Request request) {
+        var cached = found.entries.get(request);
+        return cached == null ? missing.entries.get(request) : cached;
     }
 
-    void put(Asked asked, Kept kept) {
-        if (kept.positive && kept.millis == 0) {
+    void put(Request request, CachedAnswer cached) {
+        if (cached.positive && cached.ttlMillis == 0) {
             return;
         } // An answer with TTL 0 must not be cached (RFC 8767, section 7).
-        found.remove(asked);
-        missing.remove(asked);
-        (kept.answer.rcode() == Rcode.NOERROR ? found : missing).add(asked, kept);
+        found.remove(request);
+        missing.remove(request);
+        (cached.answer.rcode() == Rcode.NOERROR ? found : missing).add(request, cached);
     }
 
-    /**
-     * A cache partition with a size limit in bytes and least-recently-used eviction.
-     */
-    private static final class Room {
-        private final LinkedHashMap<Asked, Kept> entries = new LinkedHashMap<>(16, 0.75f, true);
+    /** A cache partition with a size limit in bytes and least-recently-used eviction. */
+    private static final class LruPartition {
+        private final LinkedHashMap<Request, CachedAnswer> entries =
+                new LinkedHashMap<>(16, 0.75f, true);
         private int free;
 
-        Room(int bytes) {
+        LruPartition(int bytes) {
             this.free = bytes;
         }
 
-        void add(Asked asked, Kept kept) {
-            entries.put(asked, kept);
-            free -= weight(asked, kept);
+        void add(Request request, CachedAnswer cached) {
+            entries.put(request, cached);
+            free -= weight(request, cached);
             while (free < 0) {
                 remove(entries.firstEntry().getKey());
             }
         }
 
-        void remove(Asked asked) {
-            var kept = entries.remove(asked);
-            free += kept == null ? 0 : weight(asked, kept);
+        void remove(Request request) {
+            var cached = entries.remove(request);
+            free += cached == null ? 0 : weight(request, cached);
         }
 
-        private static int weight(Asked asked, Kept kept) {
+        private static int weight(Request request, CachedAnswer cached) {
             return 150
-                    + kept.answer.weight()
-                    + asked.question().name().labels().stream()
+                    + cached.answer.weight()
+                    + request.question().name().labels().stream()
                             .mapToInt(label -> 48 + label.length())
                             .sum();
         }

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 
 /**
- * Resolves DNS queries from local zones, the cache or upstream servers. The entry point is {@link io.selvedge.dns.resolve.Responder}. The package accesses sockets, timers, the clock and randomness only through {@link io.selvedge.dns.resolve.ResolverIo}.
+ * Resolves DNS queries from local zones, the cache or upstream servers. The entry point is {@link
+ * io.selvedge.dns.resolve.DnsResponder}. The package accesses sockets, timers, the clock and
+ * randomness only through {@link io.selvedge.dns.resolve.ResolverIo}.
  */
 @NullMarked
 package io.selvedge.dns.resolve;

@@ -18,46 +18,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers UDP DNS queries in batches. When Netty's epoll loop signals that the socket is readable, one system call receives the waiting queries and another sends the responses. A Netty channel would create about a dozen objects per query, which costs about 25% more JIT compilation time on an edge.
+ * Answers UDP DNS queries in batches. When Netty's epoll loop signals that the socket is readable,
+ * one system call receives the waiting queries and another sends the responses. A Netty channel
+ * would create about a dozen objects per query, which costs about 25% more JIT compilation time on
+ * an edge.
  */
-final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
+final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
 
     private final Socket socket;
-    private final ClientAdmission reception;
-    private final boolean open;
+    private final ClientAdmission admission;
+    private final boolean external;
     private final MmsgBuffer in = new MmsgBuffer(DnsQuery.SIZE_MAX);
     private final MmsgBuffer out = new MmsgBuffer(DnsQuery.UDP_MAX);
     private @Nullable IoRegistration registration;
     private boolean reading;
 
-    private BatchUdpHandler(Socket socket, ClientAdmission reception, boolean open) {
+    private BatchUdpHandler(Socket socket, ClientAdmission admission, boolean external) {
         this.socket = socket;
-        this.reception = reception;
-        this.open = open;
+        this.admission = admission;
+        this.external = external;
     }
 
     /**
-     * Opens and binds the socket. Must be called on the event loop thread. {@code shared} enables SO_REUSEADDR.
+     * Opens and binds the socket. Must be called on the event loop thread. {@code shared} enables
+     * SO_REUSEADDR.
      */
     static BatchUdpHandler bind(
-            DnsServer.Door door, boolean shared, ClientAdmission reception, IoEventLoop loop)
+            DnsServer.ListenEndpoint endpoint,
+            boolean shared,
+            ClientAdmission admission,
+            IoEventLoop loop)
             throws IOException {
         var opened =
                 new BatchUdpHandler(
-                        LinuxSocket.newSocketDgram(Sockets.family(door.address())),
-                        reception,
-                        door.open());
+                        LinuxSocket.newSocketDgram(DnsSockets.family(endpoint.address())),
+                        admission,
+                        endpoint.external());
         try {
             opened.socket.setReuseAddress(shared);
-            opened.socket.setReceiveBufferSize(Sockets.RECEIVE_BUFFER);
-            opened.socket.bind(door.address());
+            opened.socket.setReceiveBufferSize(DnsSockets.RECEIVE_BUFFER);
+            opened.socket.bind(endpoint.address());
             opened.registration = loop.register(opened).syncUninterruptibly().getNow();
             opened.registration.submit(EpollIoOps.EPOLLIN);
             return opened;
-        } catch (IOException | RuntimeException refused) {
-            opened.end();
-            throw refused;
+        } catch (IOException | RuntimeException failure) {
+            opened.stop();
+            throw failure;
         }
     }
 
@@ -71,10 +78,10 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
         reading = true;
         for (int i = 0, count = in.receive(socket.intValue()); i < count; i++) {
             var peer = in.peer(i);
-            var client = reception.client(MmsgBuffer.addressOf(peer), open);
+            var client = admission.client(MmsgBuffer.addressOf(peer), external);
             try {
                 if (client != null) {
-                    reception.take(in.read(i, reception.desk()), new Sender(peer, client));
+                    admission.answer(in.read(i, admission.queryBuffer()), new Sender(peer, client));
                 }
             } catch (RuntimeException bug) {
                 LOG.error("failed to answer a DNS query", bug);
@@ -85,20 +92,20 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
     }
 
     @Override
-    public void end() {
+    public void stop() {
         if (registration != null) {
             registration.cancel();
         }
         try {
             socket.close();
-        } catch (IOException lost) {
-            LOG.debug("failed to close a DNS socket", lost);
+        } catch (IOException failure) {
+            LOG.debug("failed to close a DNS socket", failure);
         }
     }
 
     @Override
     public void close() {
-        end();
+        stop();
     }
 
     private final class Sender implements DnsClient {
@@ -116,7 +123,7 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
         }
 
         @Override
-        public boolean isStream() {
+        public boolean isTcp() {
             return false;
         }
 

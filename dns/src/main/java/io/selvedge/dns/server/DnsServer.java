@@ -3,12 +3,12 @@
 package io.selvedge.dns.server;
 
 import io.selvedge.dns.message.Question;
-import io.selvedge.dns.resolve.DnsCounts;
+import io.selvedge.dns.resolve.DnsCounters;
+import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.resolve.Resolution;
 import io.selvedge.dns.resolve.ResolveSettings;
-import io.selvedge.dns.resolve.Responder;
-import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
@@ -26,24 +26,27 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * The DNS server of a node. It runs on its own thread and starts listening with the first call to {@link #serve}. Thread-safe; only {@link #close} blocks.
+ * The DNS server of a node. It runs on its own thread and starts listening with the first call to
+ * {@link #serve}. Thread-safe; only {@link #close} blocks.
  */
 public final class DnsServer implements AutoCloseable {
-    private static final long LOOK_SECONDS = 5;
+    private static final long RESYNC_SECONDS = 5;
 
     private final Settings settings;
-    private final BiConsumer<DnsServer, Condition> watcher;
-    private final Sockets sockets;
-    private final DnsCounts counts = new DnsCounts();
-    private final Responder responder;
-    private final ClientAdmission reception;
-    private final Map<Door, List<Sockets.Listening>> listening = new HashMap<>();
-    private Set<Door> wanted = Set.of();
+    private final BiConsumer<DnsServer, Status> watcher;
+    private final DnsSockets sockets;
+    private final DnsCounters counts = new DnsCounters();
+    private final DnsResponder responder;
+    private final ClientAdmission admission;
+    private final Map<ListenEndpoint, List<DnsSockets.Listener>> listening = new HashMap<>();
+    private Set<ListenEndpoint> desired = Set.of();
 
     /**
      * The settings of the DNS server.
+     *
      * @param resolvConf the path of the host's resolv.conf
-     * @param batching whether to use native epoll with batched UDP I/O; the JDK's sockets are used if this is false or Netty's native library cannot be loaded
+     * @param batching whether to use native epoll with batched UDP I/O; the JDK's sockets are used
+     *     if this is false or Netty's native library cannot be loaded
      * @param idle the time after which a TCP connection without queries is closed
      */
     public record Settings(
@@ -51,123 +54,126 @@ public final class DnsServer implements AutoCloseable {
 
     /**
      * An address on which the DNS server listens over UDP and TCP.
-     * @param external whether the endpoint serves external clients, as FabEdge's Fab-DNS does; otherwise it serves only local pods and the host
+     *
+     * @param external whether the endpoint serves external clients, as FabEdge's Fab-DNS does;
+     *     otherwise it serves only local pods and the host
      */
-    public record Door(InetSocketAddress address, boolean open) {}
+    public record ListenEndpoint(InetSocketAddress address, boolean external) {}
 
     /**
      * The status of the DNS server.
-     * @param bindErrors the error for each endpoint on which the server cannot listen; the server keeps retrying
+     *
+     * @param bindErrors the error for each endpoint on which the server cannot listen; the server
+     *     keeps retrying
      */
-    public record Condition(
-            Map<Door, String> closed,
-            Map<InetSocketAddress, Upstreams.State> upstreams,
+    public record Status(
+            Map<ListenEndpoint, String> bindErrors,
+            Map<InetSocketAddress, UpstreamServers.State> upstreams,
             boolean batching) {}
 
     /**
      * Creates a server that does not listen yet.
-     * @param watcher receives the status when the endpoints change and every five seconds; it must not block
+     *
+     * @param watcher receives the status when the endpoints change and every five seconds; it must
+     *     not block
      */
-    public DnsServer(
-            Settings settings, ServiceFacts facts, BiConsumer<DnsServer, Condition> watcher) {
+    public DnsServer(Settings settings, ServiceFacts facts, BiConsumer<DnsServer, Status> watcher) {
         this.settings = settings;
         this.watcher = watcher;
-        this.sockets = new Sockets(settings.batching());
+        this.sockets = new DnsSockets(settings.batching());
         this.responder =
-                new Responder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
-        this.reception = new ClientAdmission(responder, counts);
+                new DnsResponder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
+        this.admission = new ClientAdmission(responder, counts);
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
-                                this::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+                                this::resync, RESYNC_SECONDS, RESYNC_SECONDS, TimeUnit.SECONDS);
     }
 
     /**
-     * Updates the data from which queries are answered, and listens on exactly the given endpoints. The change is applied asynchronously.
+     * Updates the data from which queries are answered, and listens on exactly the given endpoints.
+     * The change is applied asynchronously.
      */
-    public void serve(ServiceFacts facts, Set<Door> doors) {
+    public void serve(ServiceFacts facts, Set<ListenEndpoint> endpoints) {
         sockets.loop()
                 .execute(() -> {
-                    responder.believe(facts);
+                    responder.update(facts);
                     var grant = facts.view().grant(facts.plan().self());
                     var host =
                             settings.resolve().zones().addresses().stream().map(IpAddress::asCidr);
-                    reception.admit(
+                    admission.admit(
                             Stream.concat(
                                             host,
                                             grant == null
                                                     ? Stream.of()
                                                     : grant.payload().podCidrs().stream())
                                     .toList());
-                    if (!doors.equals(wanted)) {
-                        wanted = Set.copyOf(doors);
-                        look();
+                    if (!endpoints.equals(desired)) {
+                        desired = Set.copyOf(endpoints);
+                        resync();
                     }
                 });
     }
 
-    public DnsCounts counts() {
+    public DnsCounters counts() {
         return counts;
     }
 
-    /**
-     * Runs {@link Responder#explain} on the server's thread.
-     */
-    public CompletableFuture<Resolution> explain(List<Question> tried) {
-        var told = new CompletableFuture<Resolution>();
+    /** Runs {@link DnsResponder#explain} on the server's thread. */
+    public CompletableFuture<Resolution> explain(List<Question> questions) {
+        var result = new CompletableFuture<Resolution>();
         return CompletableFuture.runAsync(
-                        () -> responder.explain(tried, told::complete), sockets.loop())
-                .thenCompose(_ -> told);
+                        () -> responder.explain(questions, result::complete), sockets.loop())
+                .thenCompose(_ -> result);
     }
 
-    /**
-     * Runs {@link QueryLog#from} on the server's thread.
-     */
+    /** Runs {@link QueryLog#from} on the server's thread. */
     public CompletableFuture<List<QueryLog.Entry>> log(long from) {
         return CompletableFuture.supplyAsync(() -> responder.log().from(from), sockets.loop());
     }
 
-    private void look() {
+    private void resync() {
         var servers = NameServers.read(settings.resolvConf());
         if (servers != null) {
             responder
                     .upstreams()
-                    .ofHost(
+                    .hostServers(
                             servers.stream()
-                                    .filter(each -> !wanted.contains(new Door(each, false)))
+                                    .filter(each ->
+                                            !desired.contains(new ListenEndpoint(each, false)))
                                     .toList());
         }
-        listening.forEach((door, channels) -> {
-            if (!wanted.contains(door)) {
-                channels.forEach(Sockets.Listening::end);
+        listening.forEach((endpoint, channels) -> {
+            if (!desired.contains(endpoint)) {
+                channels.forEach(DnsSockets.Listener::stop);
             }
         });
-        listening.keySet().retainAll(wanted);
-        var closed = new HashMap<Door, String>();
-        for (var door : wanted) {
-            var channels = listening.computeIfAbsent(door, _ -> new ArrayList<>());
+        listening.keySet().retainAll(desired);
+        var bindErrors = new HashMap<ListenEndpoint, String>();
+        for (var endpoint : desired) {
+            var channels = listening.computeIfAbsent(endpoint, _ -> new ArrayList<>());
             try {
                 // UDP is still served if another program is using the TCP port.
                 if (channels.isEmpty()) {
-                    channels.add(sockets.listenUdp(door, reception));
+                    channels.add(sockets.listenUdp(endpoint, admission));
                 }
                 if (channels.size() == 1) {
                     channels.add(
                             sockets.listenTcp(
-                                    door.address(),
+                                    endpoint.address(),
                                     connection ->
                                             DnsTcpHandler.of(
-                                                    reception,
+                                                    admission,
                                                     connection,
-                                                    door.open(),
+                                                    endpoint.external(),
                                                     settings.idle())));
                 }
-            } catch (IOException | RuntimeException refused) {
-                closed.put(door, String.valueOf(refused.getMessage()));
+            } catch (IOException | RuntimeException failure) {
+                bindErrors.put(endpoint, String.valueOf(failure.getMessage()));
             }
         }
         watcher.accept(
-                this, new Condition(closed, responder.upstreams().states(), sockets.isBatching()));
+                this, new Status(bindErrors, responder.upstreams().states(), sockets.isBatching()));
     }
 
     @Override

@@ -24,13 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are sent as they become ready. Reading pauses while the client does not read its responses.
+ * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are
+ * sent as they become ready. Reading pauses while the client does not read its responses.
  */
 final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
     private static final int QUERY_MAX = 4_096;
 
-    private final ClientAdmission reception;
+    private final ClientAdmission admission;
     private final Channel channel;
     private final Client client;
     private final long idleNanos;
@@ -38,30 +39,32 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     private @Nullable ScheduledFuture<?> timer;
     private int unanswered;
     private boolean reading;
-    private boolean ended;
+    private boolean inputClosed;
 
     /**
      * Creates the handler for an admitted connection.
+     *
      * @param idle the time without a complete query after which the connection is closed
      */
     private DnsTcpHandler(
-            ClientAdmission reception, Channel channel, Client client, Duration idle) {
-        this.reception = reception;
+            ClientAdmission admission, Channel channel, Client client, Duration idle) {
+        this.admission = admission;
         this.channel = channel;
         this.client = client;
         this.idleNanos = idle.toNanos();
     }
 
     /**
-     * Returns the handler for a new connection. If the client is not admitted, the returned handler closes the connection.
+     * Returns the handler for a new connection. If the client is not admitted, the returned handler
+     * closes the connection.
      */
     static ChannelHandler of(
-            ClientAdmission reception, Channel channel, boolean open, Duration idle) {
+            ClientAdmission admission, Channel channel, boolean external, Duration idle) {
         var client =
                 channel.remoteAddress() instanceof InetSocketAddress peer
-                        ? reception.client(peer.getAddress().getAddress(), open)
+                        ? admission.client(peer.getAddress().getAddress(), external)
                         : null;
-        if (client == null || !reception.connect(client)) {
+        if (client == null || !admission.connect(client)) {
             return new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelActive(ChannelHandlerContext context) {
@@ -69,27 +72,27 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
                 }
             };
         }
-        var door = new DnsTcpHandler(reception, channel, client, idle);
-        channel.closeFuture().addListener(_ -> door.closed());
-        return door;
+        var handler = new DnsTcpHandler(admission, channel, client, idle);
+        channel.closeFuture().addListener(_ -> handler.onClosed());
+        return handler;
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        watch();
+        checkIdle();
     }
 
-    private void watch() {
+    private void checkIdle() {
         long left = lastQuery + idleNanos - System.nanoTime();
         if (left > 0) {
-            timer = channel.eventLoop().schedule(this::watch, left, TimeUnit.NANOSECONDS);
+            timer = channel.eventLoop().schedule(this::checkIdle, left, TimeUnit.NANOSECONDS);
         } else {
             var _ = channel.close();
         }
     }
 
-    private void closed() {
-        reception.disconnect(client);
+    private void onClosed() {
+        admission.disconnect(client);
         if (timer != null) {
             timer.cancel(false);
         }
@@ -108,24 +111,27 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
             }
             lastQuery = System.nanoTime();
             unanswered++;
-            reception.take(in.skipBytes(2), size, this);
+            admission.answer(in.skipBytes(2), size, this);
             in.skipBytes(size);
         }
         reading = false;
-        pace();
+        updateAutoRead();
     }
 
     /**
-     * Pauses or resumes reading depending on whether the channel is writable. Does nothing after the client has closed its side, because Netty's epoll has then deregistered the socket and would fail to poll it again.
+     * Pauses or resumes reading depending on whether the channel is writable. Does nothing after
+     * the client has closed its side, because Netty's epoll has then deregistered the socket and
+     * would fail to poll it again.
      */
-    private void pace() {
-        if (!ended) {
+    private void updateAutoRead() {
+        if (!inputClosed) {
             channel.config().setAutoRead(channel.isWritable());
         }
     }
 
     /**
-     * Flushes the responses. The inherited implementation would request more input even when the channel is not writable.
+     * Flushes the responses. The inherited implementation would request more input even when the
+     * channel is not writable.
      */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
@@ -138,7 +144,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
         if (channel.isWritable()) {
             channel.eventLoop()
                     .execute(() -> {
-                        pace();
+                        updateAutoRead();
                         channel.pipeline()
                                 .fireChannelRead(Unpooled.EMPTY_BUFFER)
                                 .fireChannelReadComplete();
@@ -149,7 +155,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
-            ended = true;
+            inputClosed = true;
             flush();
         }
     }
@@ -170,7 +176,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     }
 
     @Override
-    public boolean isStream() {
+    public boolean isTcp() {
         return true;
     }
 
@@ -190,7 +196,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     }
 
     private void flush() {
-        if (ended && unanswered == 0 && actualReadableBytes() == 0) {
+        if (inputClosed && unanswered == 0 && actualReadableBytes() == 0) {
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         } else {
             channel.flush();

@@ -12,37 +12,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers UDP DNS queries one at a time on a JDK socket. Used when batched I/O is disabled or unavailable.
+ * Answers UDP DNS queries one at a time on a JDK socket. Used when batched I/O is disabled or
+ * unavailable.
  */
 final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
 
-    private final ClientAdmission reception;
-    private final boolean open;
+    private final ClientAdmission admission;
+    private final boolean external;
 
     /**
      * Creates the handler for one socket.
+     *
      * @param external whether the socket serves external clients
      */
-    DnsUdpHandler(ClientAdmission reception, boolean open) {
-        this.reception = reception;
-        this.open = open;
+    DnsUdpHandler(ClientAdmission admission, boolean external) {
+        this.admission = admission;
+        this.external = external;
     }
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
-        var client = reception.client(packet.sender().getAddress().getAddress(), open);
+        var client = admission.client(packet.sender().getAddress().getAddress(), external);
         if (client != null) {
-            reception.take(
+            admission.answer(
                     packet.content(),
                     packet.content().readableBytes(),
                     new Sender(context, packet.sender(), client));
         }
     }
 
-    /**
-     * Logs an error, such as a missing route to a client, and leaves the socket open.
-     */
+    /** Logs an error, such as a missing route to a client, and leaves the socket open. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
@@ -54,7 +54,7 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
             ChannelHandlerContext context, InetSocketAddress address, DnsClient.Client client)
             implements DnsClient {
         @Override
-        public boolean isStream() {
+        public boolean isTcp() {
             return false;
         }
 

@@ -14,18 +14,18 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A native buffer for a batch of datagrams that are received with one recvmmsg(2) call or sent with one sendmmsg(2) call. It uses the struct layouts of 64-bit Linux. Not thread-safe.
+ * A native buffer for a batch of datagrams that are received with one recvmmsg(2) call or sent with
+ * one sendmmsg(2) call. It uses the struct layouts of 64-bit Linux. Not thread-safe.
  */
 final class MmsgBuffer {
-    static final int PLACES = 32;
+    static final int SLOTS = 32;
 
-    /**
-     * The size of {@code struct sockaddr_in6} in bytes.
-     */
+    /** The size of {@code struct sockaddr_in6} in bytes. */
     private static final int PEER_MAX = 28;
 
     /**
-     * The size of {@code struct mmsghdr} in bytes. The following constants are the offsets of its fields.
+     * The size of {@code struct mmsghdr} in bytes. The following constants are the offsets of its
+     * fields.
      */
     private static final int HEADER = 64;
 
@@ -35,7 +35,8 @@ final class MmsgBuffer {
     private static final int RECEIVED = 56;
 
     /**
-     * The offset of {@code iov_len} in a slot. After the array of headers, each datagram has a slot that contains an iovec, the peer address and the payload.
+     * The offset of {@code iov_len} in a slot. After the array of headers, each datagram has a slot
+     * that contains an iovec, the peer address and the payload.
      */
     private static final int CAPACITY = 8;
 
@@ -63,45 +64,44 @@ final class MmsgBuffer {
 
     /**
      * Allocates the buffer.
-     * @param size the maximum datagram size in bytes, a multiple of 8; larger datagrams are truncated
+     *
+     * @param size the maximum datagram size in bytes, a multiple of 8; larger datagrams are
+     *     truncated
      */
     MmsgBuffer(int size) {
         this.stride = DATAGRAM + size;
-        var segment = Arena.ofAuto().allocate((long) PLACES * (HEADER + stride), Long.BYTES);
+        var segment = Arena.ofAuto().allocate((long) SLOTS * (HEADER + stride), Long.BYTES);
         this.memory = segment.asByteBuffer().order(ByteOrder.nativeOrder());
         this.address = segment.address();
-        for (int i = 0; i < PLACES; i++) {
-            memory.putLong(i * HEADER, address + place(i) + PEER)
+        for (int i = 0; i < SLOTS; i++) {
+            memory.putLong(i * HEADER, address + slotOffset(i) + PEER)
                     .putInt(i * HEADER + PEER_SIZE, PEER_MAX);
-            memory.putLong(i * HEADER + VECTORS, address + place(i))
+            memory.putLong(i * HEADER + VECTORS, address + slotOffset(i))
                     .putLong(i * HEADER + VECTOR_COUNT, 1);
-            memory.putLong(place(i), address + place(i) + DATAGRAM)
-                    .putLong(place(i) + CAPACITY, size);
+            memory.putLong(slotOffset(i), address + slotOffset(i) + DATAGRAM)
+                    .putLong(slotOffset(i) + CAPACITY, size);
         }
     }
 
     /**
-     * Receives the waiting datagrams without blocking and returns their number. A buffer must always be used with the same socket.
+     * Receives the waiting datagrams without blocking and returns their number. A buffer must
+     * always be used with the same socket.
      */
     int receive(int socket) {
-        return Math.max(0, call(RECVMMSG, socket, 0, PLACES));
+        return Math.max(0, call(RECVMMSG, socket, 0, SLOTS));
     }
 
-    /**
-     * Copies a received datagram into the array and returns its size in bytes.
-     */
+    /** Copies a received datagram into the array and returns its size in bytes. */
     int read(int index, byte[] into) {
         int size = memory.getInt(index * HEADER + RECEIVED);
-        memory.get(place(index) + DATAGRAM, into, 0, size);
+        memory.get(slotOffset(index) + DATAGRAM, into, 0, size);
         return size;
     }
 
-    /**
-     * Returns the sender of a received datagram as a raw {@code sockaddr}.
-     */
+    /** Returns the sender of a received datagram as a raw {@code sockaddr}. */
     byte[] peer(int index) {
         var peer = new byte[memory.getInt(index * HEADER + PEER_SIZE)];
-        memory.get(place(index) + PEER, peer);
+        memory.get(slotOffset(index) + PEER, peer);
         return peer;
     }
 
@@ -111,18 +111,17 @@ final class MmsgBuffer {
                 : Arrays.copyOfRange(peer, 4, 8);
     }
 
-    /**
-     * Queues a datagram for sending, and returns whether there is room for another.
-     */
+    /** Queues a datagram for sending, and returns whether there is room for another. */
     boolean add(byte[] peer, byte[] datagram, int size) {
-        memory.putInt(count * HEADER + PEER_SIZE, peer.length).put(place(count) + PEER, peer);
-        memory.putLong(place(count) + CAPACITY, size)
-                .put(place(count) + DATAGRAM, datagram, 0, size);
-        return ++count < PLACES;
+        memory.putInt(count * HEADER + PEER_SIZE, peer.length).put(slotOffset(count) + PEER, peer);
+        memory.putLong(slotOffset(count) + CAPACITY, size)
+                .put(slotOffset(count) + DATAGRAM, datagram, 0, size);
+        return ++count < SLOTS;
     }
 
     /**
-     * Sends the queued datagrams. A datagram that the kernel rejects is dropped and does not block the others.
+     * Sends the queued datagrams. A datagram that the kernel rejects is dropped and does not block
+     * the others.
      */
     void send(int socket) {
         for (int sent = 0; sent < count; ) {
@@ -131,11 +130,11 @@ final class MmsgBuffer {
         count = 0;
     }
 
-    private int place(int index) {
-        return PLACES * HEADER + index * stride;
+    private int slotOffset(int index) {
+        return SLOTS * HEADER + index * stride;
     }
 
-    private int call(MemorySegment function, int socket, int first, int places) {
+    private int call(MemorySegment function, int socket, int first, int slots) {
         try {
             return (int)
                     (long)
@@ -143,7 +142,7 @@ final class MmsgBuffer {
                                     function,
                                     (long) socket,
                                     address + (long) first * HEADER,
-                                    (long) places,
+                                    (long) slots,
                                     (long) MSG_DONTWAIT,
                                     0L);
         } catch (RuntimeException | Error unchecked) {

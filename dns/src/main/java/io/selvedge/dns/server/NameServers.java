@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the name servers from the host's resolv.conf(5), and parses and formats name server addresses. The file is never modified.
+ * Reads the name servers from the host's resolv.conf(5), and parses and formats name server
+ * addresses. The file is never modified.
  */
 public final class NameServers {
     public static final int PORT = 53;
@@ -24,7 +25,8 @@ public final class NameServers {
     private NameServers() {}
 
     /**
-     * Returns the name servers listed in the file, or null if it cannot be read, for example while it is being replaced.
+     * Returns the name servers listed in the file, or null if it cannot be read, for example while
+     * it is being replaced.
      */
     static @Nullable List<InetSocketAddress> read(Path file) {
         try (var in = Files.newInputStream(file)) {
@@ -37,7 +39,9 @@ public final class NameServers {
                 if (words.length > 1 && words[0].equals("nameserver")) {
                     try {
                         servers.add(new InetSocketAddress(InetAddress.ofLiteral(words[1]), PORT));
-                    } catch (IllegalArgumentException noAddress) { // libc also ignores an invalid address
+                    } catch (
+                            IllegalArgumentException
+                                    noAddress) { // libc also ignores an invalid address
                     }
                 }
             }
@@ -48,7 +52,9 @@ public final class NameServers {
     }
 
     /**
-     * Parses an address such as {@code 10.0.0.1}, {@code 10.0.0.1:5353} or {@code [fd00::1]:5353}. The default port is 53.
+     * Parses an address such as {@code 10.0.0.1}, {@code 10.0.0.1:5353} or {@code [fd00::1]:5353}.
+     * The default port is 53.
+     *
      * @throws IllegalArgumentException if the text is not a valid address
      */
     public static InetSocketAddress parse(String text) {
@@ -60,9 +66,7 @@ public final class NameServers {
                 : new InetSocketAddress(IpAddress.parse(text).toInetAddress(), PORT);
     }
 
-    /**
-     * Formats an address in the syntax that {@link #parse} accepts.
-     */
+    /** Formats an address in the syntax that {@link #parse} accepts. */
     public static String text(InetSocketAddress server) {
         var host = server.getAddress().getHostAddress();
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + server.getPort();

@@ -18,18 +18,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production {@link ResolverIo}, which uses Netty sockets, the system's monotonic clock and {@link SecureRandom}.
+ * The production {@link ResolverIo}, which uses Netty sockets, the system's monotonic clock and
+ * {@link SecureRandom}.
  */
 final class SocketResolverIo implements ResolverIo {
     /**
-     * The receive buffer size for upstream UDP responses. Some servers exceed the size advertised in the query.
+     * The receive buffer size for upstream UDP responses. Some servers exceed the size advertised
+     * in the query.
      */
     private static final int DATAGRAM_MAX = 4_096;
 
-    private final Sockets sockets;
+    private final DnsSockets sockets;
     private final SecureRandom random = new SecureRandom();
 
-    SocketResolverIo(Sockets sockets) {
+    SocketResolverIo(DnsSockets sockets) {
         this.sockets = sockets;
     }
 
@@ -44,47 +46,47 @@ final class SocketResolverIo implements ResolverIo {
     }
 
     @Override
-    public Begun after(long millis, Runnable task) {
+    public Cancellable schedule(long millis, Runnable task) {
         var timer = sockets.loop().schedule(task, millis, TimeUnit.MILLISECONDS);
         return () -> timer.cancel(false);
     }
 
     @Override
-    public Begun ask(
+    public Cancellable sendQuery(
             InetSocketAddress upstream,
             boolean tcp,
             byte[] query,
-            Consumer<byte @Nullable []> heard) {
-        var call = new Call(heard);
-        sockets.loop().execute(() -> call.begin(upstream, tcp, query));
+            Consumer<byte @Nullable []> onResponse) {
+        var call = new UpstreamQuery(onResponse);
+        sockets.loop().execute(() -> call.start(upstream, tcp, query));
         return call;
     }
 
-    /**
-     * One upstream query on its own socket, with a source port chosen by the kernel.
-     */
-    private final class Call extends SimpleChannelInboundHandler<Object> implements Begun {
-        private final Consumer<byte @Nullable []> heard;
+    /** One upstream query on its own socket, with a source port chosen by the kernel. */
+    private final class UpstreamQuery extends SimpleChannelInboundHandler<Object>
+            implements Cancellable {
+        private final Consumer<byte @Nullable []> onResponse;
         private @Nullable Channel channel;
-        private boolean ended;
+        private boolean cancelled;
 
-        Call(Consumer<byte @Nullable []> heard) {
-            this.heard = heard;
+        UpstreamQuery(Consumer<byte @Nullable []> onResponse) {
+            this.onResponse = onResponse;
         }
 
-        void begin(InetSocketAddress upstream, boolean tcp, byte[] query) {
-            if (ended) {
+        void start(InetSocketAddress upstream, boolean tcp, byte[] query) {
+            if (cancelled) {
                 return;
             }
             try {
                 var opened =
                         tcp
                                 ? sockets.register(
-                                        sockets.stream(upstream),
+                                        sockets.tcpChannel(upstream),
                                         new LengthFieldBasedFrameDecoder(
                                                 ResponseWriter.SIZE_MAX + 2, 0, 2, 0, 2),
                                         this)
-                                : sockets.register(sockets.datagrams(upstream, DATAGRAM_MAX), this);
+                                : sockets.register(
+                                        sockets.udpChannel(upstream, DATAGRAM_MAX), this);
                 channel = opened;
                 opened.connect(upstream)
                         .addListener(connected -> {
@@ -111,8 +113,8 @@ final class SocketResolverIo implements ResolverIo {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, Object message) {
-            if (!ended) {
-                heard.accept(
+            if (!cancelled) {
+                onResponse.accept(
                         ByteBufUtil.getBytes(
                                 message instanceof DatagramPacket packet
                                         ? packet.content()
@@ -126,20 +128,20 @@ final class SocketResolverIo implements ResolverIo {
         }
 
         @Override
-        public void exceptionCaught(ChannelHandlerContext context, Throwable refused) {
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             fail();
         }
 
         private void fail() {
-            if (!ended) {
-                end();
-                heard.accept(null);
+            if (!cancelled) {
+                cancel();
+                onResponse.accept(null);
             }
         }
 
         @Override
-        public void end() {
-            ended = true;
+        public void cancel() {
+            cancelled = true;
             if (channel != null) {
                 var _ = channel.close();
             }

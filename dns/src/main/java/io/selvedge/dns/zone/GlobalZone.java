@@ -5,52 +5,59 @@ package io.selvedge.dns.zone;
 import java.util.List;
 
 /**
- * Answers DNS queries for the FabEdge-compatible zone {@code global}. FabEdge prefers the client's own cluster, which contains all endpoints as long as a fabric has only one cluster. Healthy endpoints close to the client are listed first.
+ * Answers DNS queries for the FabEdge-compatible zone {@code global}. FabEdge prefers the client's
+ * own cluster, which contains all endpoints as long as a fabric has only one cluster. Healthy
+ * endpoints close to the client are listed first.
  */
 record GlobalZone(ServiceDirectory directory) {
-    private static final String NO_SUCH_NAME = "the name does not match any name pattern of the global zone, or refers to" + " another cluster";
+    private static final String NO_SUCH_NAME =
+            "the name does not match any name pattern of the global zone, or refers to"
+                    + " another cluster";
 
-    ZoneAnswer answer(ZoneQuestion asking) {
-        var path = asking.question().name().within(ZoneSettings.GLOBAL).reversed();
+    ZoneAnswer answer(ZoneQuestion query) {
+        var path = query.question().name().relativeTo(ZoneSettings.GLOBAL).reversed();
         if (path.isEmpty()) {
-            return asking.apex();
+            return query.apex();
         }
         // FabEdge has deprecated SERVICE.NAMESPACE.CLUSTER.global but still resolves it.
         boolean known =
                 path.getFirst().equals("svc")
-                        ? path.size() <= 3 || (path.size() <= 5 && isOwn(path.get(3)))
-                        : path.size() <= 3 && isOwn(path.getFirst());
+                        ? path.size() <= 3 || (path.size() <= 5 && isLocalCluster(path.get(3)))
+                        : path.size() <= 3 && isLocalCluster(path.getFirst());
         if (!known) {
-            return asking.absent(NO_SUCH_NAME);
+            return query.nxDomain(NO_SUCH_NAME);
         }
         if (path.size() < 3) {
             return path.size() == 1 || directory.hasNamespace(path.get(1))
-                    ? asking.empty("this name is only a parent of Service names")
-                    : asking.absent("there is no Service in this namespace");
+                    ? query.noData("this name is only a parent of Service names")
+                    : query.nxDomain("there is no Service in this namespace");
         }
         var service = directory.find(path.get(1), path.get(2));
         if (service == null) {
-            return asking.absent("this node has no record of this Service");
+            return query.nxDomain("this node has no record of this Service");
         }
         if (!service.spec().options().global()
                 || !service.spec().options().externalName().isEmpty()) {
-            return asking.absent(
-                    "the Service does not have the label" + " fabedge.io/global-service=true, or is an ExternalName Service");
+            return query.nxDomain(
+                    "the Service does not have the label"
+                            + " fabedge.io/global-service=true, or is an ExternalName Service");
         }
         if (path.size() == 5) {
-            return asking.endpoints(
+            return query.endpoints(
                     "the name resolves to the ready endpoints with this hostname",
                     service.isHeadless() ? service.endpoints(path.getLast()) : List.of());
         }
         return service.isHeadless()
-                ? asking.endpoints(
-                        "the name resolves to the ready endpoints in the client's" + " cluster, nearest first",
+                ? query.endpoints(
+                        "the name resolves to the ready endpoints in the client's"
+                                + " cluster, nearest first",
                         service.endpoints(true))
-                : asking.addresses(
-                        "the name resolves to the ClusterIPs in the client's cluster", service.spec().clusterIps());
+                : query.addresses(
+                        "the name resolves to the ClusterIPs in the client's cluster",
+                        service.spec().clusterIps());
     }
 
-    private boolean isOwn(String cluster) {
+    private boolean isLocalCluster(String cluster) {
         return directory.cluster().equalsIgnoreCase(cluster);
     }
 }

@@ -20,30 +20,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up Services and their endpoints in one snapshot, for answering DNS queries. Not thread-safe.
+ * Looks up Services and their endpoints in one snapshot, for answering DNS queries. Not
+ * thread-safe.
  */
 final class ServiceDirectory {
     /**
-     * The number of Services that are cached. A large Service is expensive to decode and is looked up once for each of its pod names.
+     * The number of Services that are cached. A large Service is expensive to decode and is looked
+     * up once for each of its pod names.
      */
-    private static final int KEPT_MAX = 8;
+    private static final int CACHE_SIZE = 8;
 
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     private final ServiceFacts facts;
-    private final Map<String, Entry> kept = new HashMap<>();
-    private @Nullable FrontendTable standing;
+    private final Map<String, Entry> cache = new HashMap<>();
+    private @Nullable FrontendTable frontendTable;
 
     ServiceDirectory(ServiceFacts facts) {
         this.facts = facts;
     }
 
-    /**
-     * A Service whose endpoints are computed on first use.
-     */
+    /** A Service whose endpoints are computed on first use. */
     final class Entry {
         private final ServiceSpec spec;
-        private final Map<Boolean, List<DnsEndpoint>> listed = new HashMap<>();
+        private final Map<Boolean, List<DnsEndpoint>> endpointLists = new HashMap<>();
         private @Nullable Map<String, List<DnsEndpoint>> byHostname;
 
         private Entry(ServiceSpec spec) {
@@ -60,15 +60,17 @@ final class ServiceDirectory {
 
         /**
          * Returns the Service's endpoints in the order for DNS answers.
-         * @param nearest whether to list nearby endpoints first even if the Service does not request it
+         *
+         * @param nearest whether to list nearby endpoints first even if the Service does not
+         *     request it
          */
         List<DnsEndpoint> endpoints(boolean nearest) {
-            return listed.computeIfAbsent(
+            return endpointLists.computeIfAbsent(
                     nearest,
                     _ -> {
-                        var all = standing();
+                        var all = frontendTable();
                         var planner = all == null ? null : all.planner(spec.id());
-                        return planner == null ? List.of() : planner.listed(nearest);
+                        return planner == null ? List.of() : planner.dnsEndpoints(nearest);
                     });
         }
 
@@ -84,16 +86,15 @@ final class ServiceDirectory {
         }
     }
 
-    /**
-     * Returns the endpoint's hostname or, if it has none, its address written with dashes.
-     */
+    /** Returns the endpoint's hostname or, if it has none, its address written with dashes. */
     static String hostname(DnsEndpoint endpoint) {
         var own = endpoint.candidate().pod().traits().hostname();
         return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
     }
 
     /**
-     * Formats an address as a DNS label with dashes. An IPv6 address is shortened as in RFC 5952, except that the label never ends with a dash.
+     * Formats an address as a DNS label with dashes. An IPv6 address is shortened as in RFC 5952,
+     * except that the label never ends with a dash.
      */
     private static String dashed(IpAddress address) {
         var text = address.toString();
@@ -122,14 +123,14 @@ final class ServiceDirectory {
     }
 
     private @Nullable Entry find(String id) {
-        var entry = kept.get(id);
-        var believed = entry == null ? facts.services().get(id) : null;
-        if (believed != null) {
-            if (kept.size() == KEPT_MAX) {
-                kept.clear();
+        var entry = cache.get(id);
+        var trusted = entry == null ? facts.services().get(id) : null;
+        if (trusted != null) {
+            if (cache.size() == CACHE_SIZE) {
+                cache.clear();
             }
-            entry = new Entry(believed.spec());
-            kept.put(id, entry);
+            entry = new Entry(trusted.spec());
+            cache.put(id, entry);
         }
         return entry;
     }
@@ -138,20 +139,19 @@ final class ServiceDirectory {
         return facts.services().hasNamespace(namespace);
     }
 
-    /**
-     * Returns a superset of the Services that have a DNS name for the address.
-     */
-    List<Entry> perhapsAt(IpAddress address) {
-        var ids = facts.services().perhapsAt(address);
-        var all = standing();
+    /** Returns a superset of the Services that have a DNS name for the address. */
+    List<Entry> candidatesAt(IpAddress address) {
+        var ids = facts.services().candidatesAt(address);
+        var all = frontendTable();
         ids.addAll(all == null ? Set.of() : all.claimedAt(address));
         return ids.stream().map(this::find).filter(Objects::nonNull).toList();
     }
 
     /**
-     * Returns whether the address is in a pod or service CIDR, so that no upstream server can resolve it.
+     * Returns whether the address is in a pod or service CIDR, so that no upstream server can
+     * resolve it.
      */
-    boolean isOfCluster(IpAddress address) {
+    boolean isClusterAddress(IpAddress address) {
         var settings = facts.view().settings();
         return settings != null
                 && Stream.of(settings.payload().clusterCidrs(), settings.payload().serviceCidrs())
@@ -163,8 +163,8 @@ final class ServiceDirectory {
         return facts.plan().self().cluster();
     }
 
-    private @Nullable FrontendTable standing() {
-        standing = standing == null ? facts.standing() : standing;
-        return standing;
+    private @Nullable FrontendTable frontendTable() {
+        frontendTable = frontendTable == null ? facts.frontendTable() : frontendTable;
+        return frontendTable;
     }
 }

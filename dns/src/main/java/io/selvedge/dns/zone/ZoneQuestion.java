@@ -2,50 +2,44 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
+import io.selvedge.dns.message.DnsSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.dns.message.Sections;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsEndpoint;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * A DNS question for a local zone, with methods that build each kind of answer to it.
- */
+/** A DNS question for a local zone, with methods that build each kind of answer to it. */
 record ZoneQuestion(Question question, DomainName zone, int ttl) {
-    /**
-     * The name of the zone's name server relative to the zone. It is the same as in CoreDNS.
-     */
+    /** The name of the zone's name server relative to the zone. It is the same as in CoreDNS. */
     static final List<String> SERVER = List.of("ns", "dns");
 
     /**
-     * Returns whether records of the type answer the question. An {@code ANY} query gets only A records, because one record set is sufficient (RFC 8482).
+     * Returns whether records of the type answer the question. An {@code ANY} query gets only A
+     * records, because one record set is sufficient (RFC 8482).
      */
     boolean wants(int type) {
         return question.type() == type || (question.type() == DnsType.ANY && type == DnsType.A);
     }
 
-    ZoneAnswer absent(String why) {
+    ZoneAnswer nxDomain(String why) {
         return negative(Rcode.NXDOMAIN, why);
     }
 
-    /**
-     * Returns a NODATA answer: the name exists but has no record of the requested type.
-     */
-    ZoneAnswer empty(String rule) {
+    /** Returns a NODATA answer: the name exists but has no record of the requested type. */
+    ZoneAnswer noData(String rule) {
         return negative(
                 Rcode.NOERROR,
-                "%s; there is no record of type %s"
-                        .formatted(rule, DnsType.name(question.type())));
+                "%s; there is no record of type %s".formatted(rule, DnsType.name(question.type())));
     }
 
     private ZoneAnswer negative(Rcode rcode, String rule) {
         return new ZoneAnswer(
-                new Sections(rcode, List.of(), List.of(start()), List.of()),
+                new DnsSections(rcode, List.of(), List.of(soa()), List.of()),
                 0,
                 rule,
                 List.of(),
@@ -56,13 +50,13 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
      * Returns an answer with the records that match the requested type, or NODATA if none match.
      */
     ZoneAnswer records(String rule, List<ResourceRecord> all, List<ResourceRecord> additional) {
-        var wanted = all.stream().filter(each -> wants(each.type())).distinct().toList();
-        return wanted.isEmpty()
-                ? empty(rule)
+        var matching = all.stream().filter(each -> wants(each.type())).distinct().toList();
+        return matching.isEmpty()
+                ? noData(rule)
                 : new ZoneAnswer(
-                        new Sections(
+                        new DnsSections(
                                 Rcode.NOERROR,
-                                wanted,
+                                matching,
                                 List.of(),
                                 additional.stream().distinct().toList()),
                         0,
@@ -80,41 +74,40 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
     }
 
     /**
-     * Returns the addresses of the published endpoints in the given order. The best-ranked addresses are rotated between responses.
+     * Returns the addresses of the published endpoints in the given order. The best-ranked
+     * addresses are rotated between responses.
      */
     ZoneAnswer endpoints(String rule, List<DnsEndpoint> all) {
-        var named = all.stream().filter(DnsEndpoint::isNamed).toList();
-        if (named.isEmpty()) {
-            return absent(rule + ", but there are none").of(all);
+        var published = all.stream().filter(DnsEndpoint::isPublished).toList();
+        if (published.isEmpty()) {
+            return nxDomain(rule + ", but there are none").withEndpoints(all);
         }
-        var wanted =
-                named.stream()
+        var matching =
+                published.stream()
                         .filter(each ->
                                 wants(each.candidate().address().isV6() ? DnsType.AAAA : DnsType.A))
                         .toList();
         var best =
-                wanted.stream()
-                        .filter(each -> DnsEndpoint.ORDER.compare(each, wanted.getFirst()) == 0)
+                matching.stream()
+                        .filter(each -> DnsEndpoint.ORDER.compare(each, matching.getFirst()) == 0)
                         .map(each -> each.candidate().address());
         var answer =
-                addresses(rule, wanted.stream().map(each -> each.candidate().address()).toList());
+                addresses(rule, matching.stream().map(each -> each.candidate().address()).toList());
         return new ZoneAnswer(
                 answer.sections(), (int) best.distinct().count(), answer.rule(), all, null);
     }
 
-    /**
-     * Returns the answer for the zone apex, which has the SOA and NS records.
-     */
+    /** Returns the answer for the zone apex, which has the SOA and NS records. */
     ZoneAnswer apex() {
-        var server = ResourceRecord.naming(zone, DnsType.NS, ttl, below(SERVER));
-        return records("the name is the zone apex", List.of(start(), server), List.of());
+        var server = ResourceRecord.withTarget(zone, DnsType.NS, ttl, inZone(SERVER));
+        return records("the name is the zone apex", List.of(soa(), server), List.of());
     }
 
-    private ResourceRecord start() {
-        return ResourceRecord.start(zone, ttl, below(SERVER), below(List.of("hostmaster")));
+    private ResourceRecord soa() {
+        return ResourceRecord.soa(zone, ttl, inZone(SERVER), inZone(List.of("hostmaster")));
     }
 
-    private DomainName below(List<String> labels) {
-        return Objects.requireNonNull(zone.below(labels));
+    private DomainName inZone(List<String> labels) {
+        return Objects.requireNonNull(zone.prepend(labels));
     }
 }

@@ -8,14 +8,13 @@ import java.util.List;
 
 /**
  * The settings of a node's local DNS zones.
+ *
  * @param domain the cluster domain, such as {@code cluster.local}
  * @param ttl the TTL of all answers in seconds, including negative answers
  * @param addresses the addresses to which pods send DNS queries
  */
 public record ZoneSettings(DomainName domain, int ttl, List<IpAddress> addresses) {
-    /**
-     * The FabEdge-compatible DNS zone for Services that are visible to all clusters.
-     */
+    /** The FabEdge-compatible DNS zone for Services that are visible to all clusters. */
     public static final DomainName GLOBAL = DomainName.parse("global");
 
     private static final int DOMAIN_MAX = 100;
@@ -26,7 +25,8 @@ public record ZoneSettings(DomainName domain, int ttl, List<IpAddress> addresses
                 || domain.isIn(GLOBAL)
                 || domain.toString().length() > DOMAIN_MAX) {
             throw new IllegalArgumentException(
-                    ("invalid cluster domain '%s': use a name of at most %d" + " characters outside the zone 'global', such as cluster.local")
+                    ("invalid cluster domain '%s': use a name of at most %d"
+                                    + " characters outside the zone 'global', such as cluster.local")
                             .formatted(domain, DOMAIN_MAX));
         }
     }

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 
 /**
- * The DNS zones for which a node is authoritative, computed from its trusted records. The entry point is {@link io.selvedge.dns.zone.Zones}. The package does no I/O and does not depend on the wire format, the cache or upstream servers.
+ * The DNS zones for which a node is authoritative, computed from its trusted records. The entry
+ * point is {@link io.selvedge.dns.zone.LocalZones}. The package does no I/O and does not depend on
+ * the wire format, the cache or upstream servers.
  */
 @NullMarked
 package io.selvedge.dns.zone;

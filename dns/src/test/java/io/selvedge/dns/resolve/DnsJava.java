@@ -18,9 +18,7 @@ import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-/**
- * Builds and parses DNS messages with dnsjava, an independent implementation.
- */
+/** Builds and parses DNS messages with dnsjava, an independent implementation. */
 public final class DnsJava {
     private DnsJava() {}
 
@@ -34,7 +32,8 @@ public final class DnsJava {
     }
 
     /**
-     * Returns a response with the given records in zone file syntax. An SOA record goes in the authority section, and all others go in the answer section.
+     * Returns a response with the given records in zone file syntax. An SOA record goes in the
+     * authority section, and all others go in the answer section.
      */
     public static Message response(Message query, int rcode, String... records) {
         var response = new Message(query.getHeader().getID());
@@ -64,10 +63,8 @@ public final class DnsJava {
         }
     }
 
-    /**
-     * Summarizes a response as its rcode, followed by the TTL and data of each answer.
-     */
-    public static String brief(Message response) {
+    /** Summarizes a response as its rcode, followed by the TTL and data of each answer. */
+    public static String summary(Message response) {
         return Stream.concat(
                         Stream.of(org.xbill.DNS.Rcode.string(response.getRcode())),
                         response.getSection(Section.ANSWER).stream()

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
-import io.selvedge.dns.zone.Named;
+import io.selvedge.dns.zone.DnsFixtures;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Random;
@@ -16,23 +16,24 @@ import net.jqwik.api.Property;
 import org.xbill.DNS.CookieOption;
 
 /**
- * Checks that the DNS responder handles corrupted or truncated messages from clients and upstream servers.
+ * Checks that the DNS responder handles corrupted or truncated messages from clients and upstream
+ * servers.
  */
 class HostileBytesProperties {
-    private static final int EACH = 300;
+    private static final int MESSAGES_PER_TRY = 300;
 
     @Property(tries = 50)
-    void aQueryGetsOneSoundResponseAtMostAndAStrangerNoMoreBytesThanHeSent(@ForAll long seed) {
+    void sendsAtMostOneValidResponseWithoutAmplification(@ForAll long seed) {
         var random = new Random(seed);
-        var world = new PlayedOutside(false, 0);
-        world.has(Named.crowd("till", 40));
-        for (int i = 0; i < EACH; i++) {
+        var io = new FakeResolverIo(false, 0);
+        io.addService(DnsFixtures.largeService("till", 40));
+        for (int i = 0; i < MESSAGES_PER_TRY; i++) {
             var query =
                     DnsJava.query(
                             "till.shop.svc." + (random.nextBoolean() ? "global" : "cluster.local"),
                             random.nextBoolean() ? DnsType.A : DnsType.SRV);
             var bytes =
-                    near(
+                    mutate(
                             (random.nextBoolean()
                                             ? query
                                             : DnsJava.edns(
@@ -41,32 +42,32 @@ class HostileBytesProperties {
                                                     new CookieOption(new byte[8], new byte[16])))
                                     .toWire(),
                             random);
-            var client = random.nextBoolean() ? PlayedOutside.POD : PlayedOutside.STRANGER;
-            var heard = world.ask(client, false, bytes);
-            world.pass(Exchange.END_MILLIS);
+            var client = random.nextBoolean() ? FakeResolverIo.POD : FakeResolverIo.EXTERNAL_CLIENT;
+            var requester = io.ask(client, false, bytes);
+            io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
 
-            assertThat(heard.responses())
+            assertThat(requester.responses())
                     .hasSizeLessThan(2)
                     .allSatisfy(response -> {
                         assertThat(response.length)
                                 .isLessThanOrEqualTo(
-                                        client.own() ? DnsQuery.UDP_MAX : bytes.length);
+                                        client.local() ? DnsQuery.UDP_MAX : bytes.length);
                         assertThat(DnsJava.read(response).numBytes()).isEqualTo(response.length);
                     });
         }
     }
 
     @Property(tries = 50)
-    void whatAnUpstreamSendsIsPassedOnSoundOrNotAtAll(@ForAll long seed) {
+    void neverForwardsMalformedUpstreamResponse(@ForAll long seed) {
         var random = new Random(seed);
-        var world = new PlayedOutside(false, 0);
-        for (int i = 0; i < EACH; i++) {
+        var io = new FakeResolverIo(false, 0);
+        for (int i = 0; i < MESSAGES_PER_TRY; i++) {
             var name = "n%d.example.org.".formatted(i);
-            var heard = world.ask(name);
-            var sent = world.open.getLast();
-            sent.heard()
+            var requester = io.ask(name);
+            var sent = io.pending.getLast();
+            sent.onResponse()
                     .accept(
-                            near(
+                            mutate(
                                     DnsJava.response(
                                                     sent.query(),
                                                     0,
@@ -76,9 +77,9 @@ class HostileBytesProperties {
                                                     "example.org. 9 IN SOA a.example.org. b.example.org. 1 1 1 1 1")
                                             .toWire(),
                                     random));
-            world.pass(Exchange.END_MILLIS);
+            io.advanceMillis(UpstreamExchange.TIMEOUT_MILLIS);
 
-            assertThat(heard.responses())
+            assertThat(requester.responses())
                     .singleElement()
                     .satisfies(response ->
                             Objects.requireNonNull(DnsResponse.parse(response))
@@ -88,7 +89,7 @@ class HostileBytesProperties {
         }
     }
 
-    private static byte[] near(byte[] bytes, Random random) {
+    private static byte[] mutate(byte[] bytes, Random random) {
         for (int changes = random.nextInt(3); changes > 0; changes--) {
             bytes[random.nextInt(bytes.length)] =
                     (byte) (random.nextBoolean() ? random.nextInt() : random.nextInt(3));

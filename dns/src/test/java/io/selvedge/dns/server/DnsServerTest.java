@@ -9,12 +9,12 @@ import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.dns.resolve.DnsCounts;
+import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsJava;
-import io.selvedge.dns.resolve.Origin;
 import io.selvedge.dns.resolve.ResolveSettings;
-import io.selvedge.dns.zone.Named;
-import io.selvedge.plan.service.ServedPlant;
+import io.selvedge.dns.resolve.ResponseOrigin;
+import io.selvedge.dns.zone.DnsFixtures;
+import io.selvedge.plan.service.ServiceFixture;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -48,27 +48,28 @@ import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 
 /**
- * Tests the DNS server over real loopback sockets, with both the epoll transport and the JDK transport.
+ * Tests the DNS server over real loopback sockets, with both the epoll transport and the JDK
+ * transport.
  */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
 class DnsServerTest {
     private static final String TILL = "till.shop.svc.cluster.local";
-    private static final String CROWD = "crowd.shop.svc.cluster.local";
-    private static final int PATIENCE_MILLIS = 20_000;
+    private static final String LARGE_SERVICE = "crowd.shop.svc.cluster.local";
+    private static final int TIMEOUT_MILLIS = 20_000;
 
     private final boolean batching;
-    private final ServedPlant plant = new ServedPlant();
-    private final InetSocketAddress at = free();
+    private final ServiceFixture plant = new ServiceFixture();
+    private final InetSocketAddress serverAddress = freeAddress();
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private final BlockingQueue<DnsServer.Condition> conditions = new LinkedBlockingQueue<>();
+    private final BlockingQueue<DnsServer.Status> conditions = new LinkedBlockingQueue<>();
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     DnsServerTest(boolean batching) {
         this.batching = batching;
-        plant.has(Named.service("till", List.of("10.96.0.5")));
-        plant.has(Named.crowd("crowd", 2_000));
+        plant.putService(DnsFixtures.service("till", List.of("10.96.0.5")));
+        plant.putService(DnsFixtures.largeService("crowd", 2_000));
     }
 
     @AfterEach
@@ -79,7 +80,7 @@ class DnsServerTest {
     }
 
     @Test
-    void datagramsThatComeTogetherAreAllAnsweredWhateverIsAmongThem() throws Exception {
+    void answersEveryQueryInBurstWithMalformedDatagrams() throws Exception {
         assertThat(start(Map.of(), Duration.ofMinutes(1)).batching()).isEqualTo(batching);
         var socket = udp("127.0.0.1");
         var ids = IntStream.range(0, 100).boxed().toList();
@@ -92,44 +93,48 @@ class DnsServerTest {
         var answered = new ArrayList<Integer>();
         while (answered.size() < ids.size()) {
             var response = receive(socket);
-            assertThat(DnsJava.brief(response)).isEqualTo("NOERROR, 30 10.96.0.5");
+            assertThat(DnsJava.summary(response)).isEqualTo("NOERROR, 30 10.96.0.5");
             answered.add(response.getHeader().getID());
         }
         assertThat(answered).isEqualTo(ids);
         send(socket, new byte[9_000]);
-        assertThat(DnsJava.brief(receive(socket))).isEqualTo("FORMERR");
+        assertThat(DnsJava.summary(receive(socket))).isEqualTo("FORMERR");
     }
 
     @Test
-    void aDoorOfIpv6AnswersUntilItIsWantedNoMore() throws Exception {
+    void opensIpv6ListenerAndClosesRemovedListener() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
         var socket = udp("::1");
-        var six = new InetSocketAddress(socket.getLocalAddress(), at.getPort());
+        var ipv6Address = new InetSocketAddress(socket.getLocalAddress(), serverAddress.getPort());
         var server = (DnsServer) opened.getFirst();
-        server.serve(plant.facts(), Set.of(new DnsServer.Door(six, true)));
-        assertThat(conditions.take().closed()).isEmpty();
+        server.serve(plant.facts(), Set.of(new DnsServer.ListenEndpoint(ipv6Address, true)));
+        assertThat(conditions.take().bindErrors()).isEmpty();
         var query = DnsJava.query(TILL, DnsType.A).toWire();
-        socket.send(new DatagramPacket(query, query.length, six));
+        socket.send(new DatagramPacket(query, query.length, ipv6Address));
 
-        assertThat(DnsJava.brief(receive(socket))).isEqualTo("REFUSED");
-        await().ignoreExceptions().untilAsserted(() -> new DatagramSocket(at).close());
+        assertThat(DnsJava.summary(receive(socket))).isEqualTo("REFUSED");
+        await().ignoreExceptions().untilAsserted(() -> new DatagramSocket(serverAddress).close());
     }
 
     @Test
-    void thePodsDoorIsNotForOthers() throws Exception {
+    void dropsExternalClientsOnPodListener() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
-        var stranger = udp("127.0.0.2");
-        send(stranger, DnsJava.query(TILL, DnsType.A).toWire());
+        var externalClient = udp("127.0.0.2");
+        send(externalClient, DnsJava.query(TILL, DnsType.A).toWire());
         try (var connection =
-                new Socket(at.getAddress(), at.getPort(), stranger.getLocalAddress(), 0)) {
+                new Socket(
+                        serverAddress.getAddress(),
+                        serverAddress.getPort(),
+                        externalClient.getLocalAddress(),
+                        0)) {
             assertThat(connection.getInputStream().read()).isEqualTo(-1);
         }
         await().until(() ->
-                ((DnsServer) opened.getFirst()).counts().of(DnsCounts.Shed.STRANGER) == 2);
+                ((DnsServer) opened.getFirst()).counts().of(DnsCounters.DropReason.EXTERNAL) == 2);
     }
 
     @Test
-    void aSlowAnswerHoldsUpNoneBehindItAndComesThoughTheClientHasSaidAll() throws Exception {
+    void answersPipelinedQueriesOutOfOrderAfterHalfClose() throws Exception {
         var upstream = udp("127.0.0.1");
         start(
                 Map.of(
@@ -139,27 +144,27 @@ class DnsServerTest {
         var connection = tcp();
         write(connection, DnsJava.query("example.org", DnsType.A), DnsJava.query(TILL, DnsType.A));
         connection.shutdownOutput();
-        assertThat(DnsJava.brief(read(connection))).contains("10.96.0.5");
+        assertThat(DnsJava.summary(read(connection))).contains("10.96.0.5");
 
         reply(upstream, query -> DnsJava.response(query, 0, "example.org. 9 IN A 192.0.2.1"));
-        assertThat(DnsJava.brief(read(connection))).isEqualTo("NOERROR, 9 192.0.2.1");
+        assertThat(DnsJava.summary(read(connection))).isEqualTo("NOERROR, 9 192.0.2.1");
         assertThat(connection.getInputStream().read()).isEqualTo(-1);
     }
 
     @Test
-    void whoDoesNotReadIsNotAnsweredAheadAndLosesNothing() throws Exception {
+    void appliesBackpressureWhenTcpClientDoesNotRead() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
         var connection = tcp();
         int queries = 1_000;
         write(
                 connection,
-                Stream.generate(() -> DnsJava.query(CROWD, DnsType.A))
+                Stream.generate(() -> DnsJava.query(LARGE_SERVICE, DnsType.A))
                         .limit(queries)
                         .toArray(Message[]::new));
         var counts = ((DnsServer) opened.getFirst()).counts();
-        await().until(() -> counts.of(Origin.ZONE, Rcode.NOERROR) > 0);
+        await().until(() -> counts.of(ResponseOrigin.ZONE, Rcode.NOERROR) > 0);
         await().during(Duration.ofMillis(300))
-                .until(() -> counts.of(Origin.ZONE, Rcode.NOERROR) < queries / 2);
+                .until(() -> counts.of(ResponseOrigin.ZONE, Rcode.NOERROR) < queries / 2);
 
         var in = new DataInputStream(connection.getInputStream());
         for (int i = 0; i < queries; i++) {
@@ -168,7 +173,7 @@ class DnsServerTest {
     }
 
     @Test
-    void connectionsAreLimitedInNumberAndSize() throws Exception {
+    void limitsTcpConnectionCountAndQuerySize() throws Exception {
         start(Map.of(), Duration.ofMinutes(1));
         var first = tcp();
         for (int i = 1; i < FloodLimits.MAX_DNS_CLIENT_CONNECTIONS; i++) {
@@ -180,11 +185,11 @@ class DnsServerTest {
         assertThat(first.getInputStream().read()).isEqualTo(-1);
         var next = tcp();
         write(next, DnsJava.query(TILL, DnsType.A));
-        assertThat(DnsJava.brief(read(next))).contains("10.96.0.5");
+        assertThat(DnsJava.summary(read(next))).contains("10.96.0.5");
     }
 
     @Test
-    void aConnectionThatFinishesNoQueryIsClosed() throws Exception {
+    void closesIdleConnectionWithIncompleteQuery() throws Exception {
         start(Map.of(), Duration.ofMillis(200));
         var connection = tcp();
         connection.getOutputStream().write(new byte[] {0, 40, 1});
@@ -192,66 +197,69 @@ class DnsServerTest {
     }
 
     @Test
-    void anUpstreamThatRefusesIsPassedOverAndALargeAnswerFetchedByTcp() throws Exception {
-        var address = free();
+    void skipsUnreachableUpstreamAndRetriesOverTcp() throws Exception {
+        var address = freeAddress();
         try (var datagrams = new DatagramSocket(address);
                 var streams = new ServerSocket(address.getPort(), 1, address.getAddress())) {
-            start(Map.of(DomainName.ROOT, List.of(free(), address)), Duration.ofMinutes(1));
+            start(Map.of(DomainName.ROOT, List.of(freeAddress(), address)), Duration.ofMinutes(1));
             var socket = udp("127.0.0.1");
             send(socket, DnsJava.query("example.org", DnsType.A).toWire());
             reply(
                     datagrams,
                     query -> {
-                        var cut = DnsJava.response(query, 0);
-                        cut.getHeader().setFlag(Flags.TC);
-                        return cut;
+                        var truncated = DnsJava.response(query, 0);
+                        truncated.getHeader().setFlag(Flags.TC);
+                        return truncated;
                     });
             try (var connection = streams.accept()) {
                 write(
                         connection,
                         DnsJava.response(read(connection), 0, "example.org. 9 IN A 192.0.2.1"));
             }
-            assertThat(DnsJava.brief(receive(socket))).isEqualTo("NOERROR, 9 192.0.2.1");
+            assertThat(DnsJava.summary(receive(socket))).isEqualTo("NOERROR, 9 192.0.2.1");
         }
     }
 
     @Test
-    void aPortThatIsTakenIsSaidAndTheHostsUpstreamsAreRead() throws Exception {
+    void reportsPortInUseAndReadsUpstreamsFromResolvConf() throws Exception {
         Files.writeString(
-                folder.resolve("resolv.conf"),
+                directory.resolve("resolv.conf"),
                 "# nameserver 192.0.2.9\nsearch a\nnameserver 127.0.0.77 # first\nnameserver x\n nameserver\t::1\n");
-        try (var _ = new ServerSocket(at.getPort(), 1, at.getAddress())) {
+        try (var _ = new ServerSocket(serverAddress.getPort(), 1, serverAddress.getAddress())) {
             var condition = start(Map.of(), Duration.ofMinutes(1));
-            assertThat(condition.closed().values()).singleElement().asString().contains("in use");
+            assertThat(condition.bindErrors().values())
+                    .singleElement()
+                    .asString()
+                    .contains("in use");
             assertThat(condition.upstreams().keySet())
                     .containsExactly(
                             NameServers.parse("127.0.0.77"), NameServers.parse("[::1]:53"));
         }
         var socket = udp("127.0.0.1");
         send(socket, DnsJava.query(TILL, DnsType.A).toWire());
-        assertThat(DnsJava.brief(receive(socket))).contains("10.96.0.5");
-        assertThat(conditions.take().closed()).isEmpty();
+        assertThat(DnsJava.summary(receive(socket))).contains("10.96.0.5");
+        assertThat(conditions.take().bindErrors()).isEmpty();
     }
 
-    private DnsServer.Condition start(
-            Map<DomainName, List<InetSocketAddress>> forwards, Duration idle)
+    private DnsServer.Status start(Map<DomainName, List<InetSocketAddress>> forwards, Duration idle)
             throws InterruptedException {
-        var resolve = new ResolveSettings(Named.ZONES, forwards, Duration.ZERO, false, 0, 0);
+        var resolve = new ResolveSettings(DnsFixtures.ZONES, forwards, Duration.ZERO, false, 0, 0);
         var server =
                 new DnsServer(
                         new DnsServer.Settings(
-                                resolve, folder.resolve("resolv.conf"), batching, idle),
+                                resolve, directory.resolve("resolv.conf"), batching, idle),
                         plant.facts(),
                         (_, condition) -> conditions.add(condition));
         opened.addFirst(server);
-        server.serve(plant.facts(), Set.of(new DnsServer.Door(at, false)));
+        server.serve(plant.facts(), Set.of(new DnsServer.ListenEndpoint(serverAddress, false)));
         return conditions.take();
     }
 
     /**
-     * Returns a free port on a dedicated loopback address, so that the clients of other tests cannot take the port before it is used.
+     * Returns a free port on a dedicated loopback address, so that the clients of other tests
+     * cannot take the port before it is used.
      */
-    private static InetSocketAddress free() {
+    private static InetSocketAddress freeAddress() {
         try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.53.1"))) {
             return (InetSocketAddress) socket.getLocalSocketAddress();
         } catch (IOException none) {
@@ -261,20 +269,25 @@ class DnsServerTest {
 
     private DatagramSocket udp(String from) throws IOException {
         var socket = new DatagramSocket(new InetSocketAddress(from, 0));
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         opened.add(socket);
         return socket;
     }
 
     private Socket tcp() throws IOException {
-        var socket = new Socket(at.getAddress(), at.getPort(), InetAddress.getLoopbackAddress(), 0);
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        var socket =
+                new Socket(
+                        serverAddress.getAddress(),
+                        serverAddress.getPort(),
+                        InetAddress.getLoopbackAddress(),
+                        0);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         opened.add(socket);
         return socket;
     }
 
     private void send(DatagramSocket socket, byte[] bytes) throws IOException {
-        socket.send(new DatagramPacket(bytes, bytes.length, at));
+        socket.send(new DatagramPacket(bytes, bytes.length, serverAddress));
     }
 
     private static Message receive(DatagramSocket socket) throws IOException {
@@ -286,7 +299,7 @@ class DnsServerTest {
     private static void reply(DatagramSocket upstream, UnaryOperator<Message> answer)
             throws IOException {
         var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
-        upstream.setSoTimeout(PATIENCE_MILLIS);
+        upstream.setSoTimeout(TIMEOUT_MILLIS);
         upstream.receive(packet);
         packet.setData(answer.apply(DnsJava.read(packet.getData())).toWire());
         upstream.send(packet);

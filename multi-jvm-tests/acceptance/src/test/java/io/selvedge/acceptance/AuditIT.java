@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Cut;
-import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -35,21 +35,24 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the audit history on a running fabric. The authority must report the decisions of the nodes in order and with their causes, including decisions made while the authority was down.
- * <p>The nodes have IPv6 fabric addresses, so all traffic between the node agents uses IPv6. Requires root.
+ * Tests the audit history on a running fabric. The authority must report the decisions of the nodes
+ * in order and with their causes, including decisions made while the authority was down.
+ *
+ * <p>The nodes have IPv6 fabric addresses, so all traffic between the node agents uses IPv6.
+ * Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class AuditIT {
-    private static final Duration SOON = Duration.ofSeconds(60);
-    private static final Duration LATER = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(90);
     private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
-    @TempDir private static Path folder = Path.of("");
+    @TempDir private static Path directory = Path.of("");
 
     @BeforeAll
     static void up(@TempDir Path manifests) throws IOException, InterruptedException {
@@ -61,19 +64,17 @@ class AuditIT {
                 "  fabricCIDR: fd71:5e1::/64\n",
                 StandardOpenOption.APPEND);
         fabric = LabUnderTest.up("audit", manifests);
-        fabric.awaitCalm();
+        fabric.awaitStable();
         // The tests that restore a backup need a backup of this lab that contains the tunnel
         // between edge1 and edge4.
-        assertThat(Await.until(LATER, () -> isShown("edge1", "edge4"))).isTrue();
-        Files.deleteIfExists(folder.resolve("backup.jsonl.gz"));
+        assertThat(Await.until(LONG_TIMEOUT, () -> isTunnelListed("edge1", "edge4"))).isTrue();
+        Files.deleteIfExists(directory.resolve("backup.jsonl.gz"));
         backup("export");
     }
 
-    /**
-     * Heals all network cuts and restarts the authority if an earlier test left it stopped.
-     */
+    /** Heals all network cuts and restarts the authority if an earlier test left it stopped. */
     @BeforeEach
-    void mend() {
+    void restoreLab() {
         fabric.lab().healAll();
         var cloud = fabric.lab().process("cloud1");
         if (cloud.pid().isEmpty()) {
@@ -88,8 +89,11 @@ class AuditIT {
 
     @Test
     @Order(1)
-    void whatTheNodesDecidedIsToldWithItsCause() {
-        assertThat(Await.until(LATER, () -> fates("edge1|edge4").contains("established")))
+    void recordsNodeDecisionsWithTheirCause() {
+        assertThat(
+                        Await.until(
+                                LONG_TIMEOUT,
+                                () -> eventTypes("edge1|edge4").contains("established")))
                 .as("%s", history("edge1|edge4"))
                 .isTrue();
         var planned =
@@ -98,60 +102,68 @@ class AuditIT {
                         .findFirst()
                         .orElseThrow();
         assertThat(String.valueOf(planned.get("cause"))).contains("community line-1");
-        assertThat(fates("edge1")).startsWith("declared", "granted", "published");
-        assertThat(fates("line-1")).contains("declared", "published");
+        assertThat(eventTypes("edge1")).startsWith("declared", "granted", "published");
+        assertThat(eventTypes("line-1")).contains("declared", "published");
     }
 
     @Test
     @Order(2)
-    void whatHappenedWithoutTheAuthorityIsToldWhenItIsBack() {
+    void recordsEventsFromAuthorityOutageAfterRestart() {
         fabric.lab().process("cloud1").kill();
-        var gone = Instant.now();
-        long before = made("edge1");
-        fabric.lab().cut(Cut.of("edge1", "edge4"));
-        assertThat(Await.until(SOON, () -> fabric.path("edge1", "edge4").equals("relay"))).isTrue();
-        assertThat(Await.until(SOON, () -> made("edge1") > before)).isTrue();
-        fabric.lab().healAll();
-        assertThat(Await.until(LATER, () -> fabric.path("edge1", "edge4").equals("direct")))
+        var stoppedAt = Instant.now();
+        long before = createdReports("edge1");
+        fabric.lab().cut(NetworkCut.of("edge1", "edge4"));
+        assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("relay")))
                 .isTrue();
-        assertThat(outbox("edge1", "depth")).as("reports are queued in the outbox of edge1").isPositive();
+        assertThat(Await.until(TIMEOUT, () -> createdReports("edge1") > before)).isTrue();
+        fabric.lab().healAll();
+        assertThat(Await.until(LONG_TIMEOUT, () -> fabric.path("edge1", "edge4").equals("direct")))
+                .isTrue();
+        assertThat(outbox("edge1", "depth"))
+                .as("reports are queued in the outbox of edge1")
+                .isPositive();
 
         fabric.lab().process("cloud1").start();
         long started = System.nanoTime();
         assertThat(
                         Await.until(
-                                LATER,
+                                LONG_TIMEOUT,
                                 () ->
-                                        happenedSince("edge1|edge4", gone)
+                                        eventTypesSince("edge1|edge4", stoppedAt)
                                                 .containsAll(List.of("relayed", "established"))))
                 .as("%s", history("edge1|edge4"))
                 .isTrue();
-        fabric.figure(
-                ("events from the authority outage are in the history %.1f s after" + " the cloud node started")
+        fabric.logMeasurement(
+                ("events from the authority outage are in the history %.1f s after"
+                                + " the cloud node started")
                         .formatted((System.nanoTime() - started) / 1e9));
-        fabric.awaitCalm();
-        assertThat(Await.until(LATER, () -> EDGES.stream().allMatch(AuditIT::hasToldAll))).isTrue();
+        fabric.awaitStable();
+        assertThat(
+                        Await.until(
+                                LONG_TIMEOUT,
+                                () -> EDGES.stream().allMatch(AuditIT::hasDeliveredAllReports)))
+                .isTrue();
         for (var edge : EDGES) {
-            assertThat(reportsOf(edge))
+            assertThat(journaledReports(edge))
                     .as("every report of %s is journaled exactly once", edge)
                     .isEqualTo(outbox(edge, "acknowledged"));
             assertThat(outbox(edge, "dropped")).isZero();
         }
-        var relayed = happened("edge1|edge4", "relayed", gone).plusMillis(1);
+        var relayed = eventTime("edge1|edge4", "relayed", stoppedAt).plusMillis(1);
         assertThat(statusAt(relayed)).contains("\"state\":\"relayed\"");
         assertThat(statusAt(Instant.now())).doesNotContain("\"state\":\"relayed\"");
     }
 
     @Test
     @Order(3)
-    void aBackupComesBackAboveWhatTheFabricHolds() throws Exception {
-        Files.delete(folder.resolve("backup.jsonl.gz"));
+    void restoresBackupInNewEpochWithoutChangingTunnels() throws Exception {
+        Files.delete(directory.resolve("backup.jsonl.gz"));
         assertThat(backup("export")).contains("read again and whole");
         var before = fabric.operations();
         restore();
-        fabric.awaitCalm();
-        assertThat(Await.until(LATER, () -> fates("beijing").contains("epoch-begun")))
-                .as("%s", fates("beijing"))
+        fabric.awaitStable();
+        assertThat(Await.until(LONG_TIMEOUT, () -> eventTypes("beijing").contains("epoch-begun")))
+                .as("%s", eventTypes("beijing"))
                 .isTrue();
         for (var edge : EDGES) {
             var ipsec = edge + " ipsec";
@@ -161,59 +173,65 @@ class AuditIT {
 
     @Test
     @Order(4)
-    void aChangeIsTimedUntilTheLastNodeCarriesIt() throws IOException {
-        assertThat(Await.until(LATER, () -> !wanted().equals("null")))
+    void measuresConvergenceUntilLastNodeIsHealthy() throws IOException {
+        assertThat(Await.until(LONG_TIMEOUT, () -> !desiredIntentId().equals("null")))
                 .as("the authority knows the desired state before the change")
                 .isTrue();
-        var former = wanted();
+        var previous = desiredIntentId();
         removeEdge4FromLine1();
-        assertThat(Await.until(SOON, () -> !wanted().equals(former))).isTrue();
-        var change = wanted();
-        assertThat(Await.until(LATER, () -> untimed(change).isEmpty()))
-                .as("%s", untimed(change))
+        assertThat(Await.until(TIMEOUT, () -> !desiredIntentId().equals(previous))).isTrue();
+        var change = desiredIntentId();
+        assertThat(Await.until(LONG_TIMEOUT, () -> nodesWithoutTiming(change).isEmpty()))
+                .as("%s", nodesWithoutTiming(change))
                 .isTrue();
         var body = body("convergence " + change);
         assertThat(String.valueOf(body.get("change"))).contains("nodes=5, carrying=5");
-        fabric.figure("convergence of a change, per site: " + body.get("sites"));
+        fabric.logMeasurement("convergence of a change, per site: " + body.get("sites"));
     }
 
     @Test
     @Order(5)
-    void aTunnelOfABackupThatNoProcessRemembersIsNotShown() throws Exception {
+    void dropsStaleTunnelAfterRestoringOldBackup() throws Exception {
         removeEdge4FromLine1();
-        assertThat(Await.until(LATER, () -> !isShown("edge1", "edge4"))).isTrue();
+        assertThat(Await.until(LONG_TIMEOUT, () -> !isTunnelListed("edge1", "edge4"))).isTrue();
         assertThat(
                         Await.until(
-                                LATER,
+                                LONG_TIMEOUT,
                                 () -> EDGES.stream().allMatch(edge -> outbox(edge, "depth") == 0)))
                 .isTrue();
-        var left = "edge1"; // edge2 keeps its tunnel to edge4 as part of the backbone
-        for (var edge : List.of(left, "edge4")) {
+        var edge1 = "edge1"; // edge2 keeps its tunnel to edge4 as part of the backbone
+        for (var edge : List.of(edge1, "edge4")) {
             fabric.lab().process(edge).kill();
             fabric.lab().process(edge).start();
-            assertThat(Await.until(LATER, () -> outbox(edge, "depth") == 0)).isTrue();
+            assertThat(Await.until(LONG_TIMEOUT, () -> outbox(edge, "depth") == 0)).isTrue();
         }
         restore();
 
         assertThat(
                         Await.until(
-                                LATER,
+                                LONG_TIMEOUT,
                                 () ->
-                                        Collections.frequency(fates(left + "|edge4"), "removed")
+                                        Collections.frequency(
+                                                        eventTypes(edge1 + "|edge4"), "removed")
                                                 == 2))
-                .as("%s", history(left + "|edge4"))
+                .as("%s", history(edge1 + "|edge4"))
                 .isTrue();
-        assertThat(Await.until(LATER, () -> isShown("cloud1", left) && isShown("cloud1", "edge4")))
+        assertThat(
+                        Await.until(
+                                LONG_TIMEOUT,
+                                () ->
+                                        isTunnelListed("cloud1", edge1)
+                                                && isTunnelListed("cloud1", "edge4")))
                 .isTrue();
-        assertThat(isShown(left, "edge4")).isFalse();
+        assertThat(isTunnelListed(edge1, "edge4")).isFalse();
     }
 
     @Test
     @Order(6)
-    void aRebuiltAuthorityHearsOfTunnelsThatStoodAllAlong() throws Exception {
+    void rebuiltAuthorityLearnsOfExistingTunnels() throws Exception {
         var node = fabric.lab().files().resolve("nodes/cloud1");
 
-        loseJournal();
+        deleteJournal();
         selvedge(
                 "authority",
                 "rebuild",
@@ -221,64 +239,73 @@ class AuditIT {
                 "--from=" + node.resolve("data"));
         fabric.lab().process("cloud1").start();
 
-        assertThat(Await.until(LATER, () -> fates("edge1|edge2").contains("established"))).isTrue();
+        assertThat(
+                        Await.until(
+                                LONG_TIMEOUT,
+                                () -> eventTypes("edge1|edge2").contains("established")))
+                .isTrue();
     }
 
     @Test
     @Order(7)
-    void noRelayIsSaidToCarryToAnEdgeThatIsCutOff() {
+    void doesNotReportRelayToIsolatedEdge() {
         var cut = Instant.now();
-        fabric.lab().cut(Cut.of("edge3", null));
+        fabric.lab().cut(NetworkCut.of("edge3", null));
 
-        assertThat(Await.until(LATER, () -> happenedSince("edge3|edge4", cut).contains("lost")))
+        assertThat(
+                        Await.until(
+                                LONG_TIMEOUT,
+                                () -> eventTypesSince("edge3|edge4", cut).contains("lost")))
                 .isTrue();
-        assertThat(happenedSince("edge3|edge4", cut)).doesNotContain("relayed");
+        assertThat(eventTypesSince("edge3|edge4", cut)).doesNotContain("relayed");
     }
 
     @Test
     @Order(8)
-    void doctorNamesAnObjectThatIsRefused() throws Exception {
+    void doctorReportsRejectedManifest() throws Exception {
         var config = fabric.lab().files().resolve("nodes/cloud1/node.conf");
-        var wrong =
+        var invalidManifest =
                 Files.writeString(
-                        folder.resolve("wrong.yaml"),
+                        directory.resolve("wrong.yaml"),
                         "{apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: {name: x}, spec: {members: 7}}");
-        fabric.lab().applyManifests(wrong);
+        fabric.lab().applyManifests(invalidManifest);
         assertThat(
                         Await.until(
-                                SOON,
+                                TIMEOUT,
                                 () ->
                                         String.valueOf(body("checks").get("problems"))
                                                 .contains("wrong.yaml")))
                 .isTrue();
 
-        var doctor = ForkedSelvedge.start(folder.resolve("output"), "doctor", "--config=" + config);
+        var doctor =
+                ForkedSelvedge.start(directory.resolve("output"), "doctor", "--config=" + config);
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(doctor.said()).contains("! wrong.yaml:1:", "not all that is wanted counts");
+        assertThat(doctor.readOutput())
+                .contains("! wrong.yaml:1:", "not all that is wanted counts");
     }
 
     @Test
     @Order(9)
-    void aRevocationIsAChangeOfItsOwn() throws Exception {
-        var former = latestChange();
+    void tracksRevocationAsSeparateChange() throws Exception {
+        var previous = latestChange();
         selvedge(
                 "revoke",
                 "edge2",
                 "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
 
-        assertThat(Await.until(SOON, () -> !latestChange().equals(former))).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> !latestChange().equals(previous))).isTrue();
         var change = "convergence " + latestChange();
         assertThat(
                         Await.until(
-                                LATER,
+                                LONG_TIMEOUT,
                                 () -> String.valueOf(body(change).get("nodes")).contains("edge1")))
                 .as("the change affects a peer of the revoked node: %s", body(change))
                 .isTrue();
     }
 
     private static void removeEdge4FromLine1() throws IOException {
-        var file = folder.resolve("communities.yaml");
+        var file = directory.resolve("communities.yaml");
         var text = Files.readString(LabUnderTest.examples().resolve("communities.yaml"));
         Files.writeString(file, text.replace(", beijing.edge4]\n---", "]\n---"));
         fabric.lab().applyManifests(file);
@@ -289,7 +316,7 @@ class AuditIT {
                 ((Map<?, ?>) Objects.requireNonNull(body("convergence").get("change"))).get("id"));
     }
 
-    private static boolean isShown(String low, String high) {
+    private static boolean isTunnelListed(String low, String high) {
         return statusAt(Instant.now())
                 .contains("\"low\":\"%s\",\"high\":\"%s\"".formatted(low, high));
     }
@@ -300,16 +327,16 @@ class AuditIT {
                 "authority",
                 verb,
                 "--config=" + config,
-                folder.resolve("backup.jsonl.gz").toString());
+                directory.resolve("backup.jsonl.gz").toString());
     }
 
     private void restore() throws IOException, InterruptedException {
-        loseJournal();
+        deleteJournal();
         assertThat(backup("import")).contains("the authority goes on above what the fabric holds");
         fabric.lab().process("cloud1").start();
     }
 
-    private static void loseJournal() throws IOException {
+    private static void deleteJournal() throws IOException {
         fabric.lab().process("cloud1").kill();
         try (var files =
                 Files.list(fabric.lab().files().resolve("nodes/cloud1/authority/journal"))) {
@@ -320,9 +347,10 @@ class AuditIT {
     }
 
     /**
-     * Returns the nodes that have not yet reported how long they took to become healthy after the change.
+     * Returns the nodes that have not yet reported how long they took to become healthy after the
+     * change.
      */
-    private static List<?> untimed(String change) {
+    private static List<?> nodesWithoutTiming(String change) {
         return body("convergence " + change).get("nodes") instanceof List<?> nodes
                 ? nodes.stream()
                         .filter(node ->
@@ -332,13 +360,13 @@ class AuditIT {
                 : List.of("the response has no list of nodes");
     }
 
-    private static String wanted() {
+    private static String desiredIntentId() {
         return String.valueOf(body("GET /v1/status").get("wanted"));
     }
 
-    private static Map<?, ?> body(String question) {
+    private static Map<?, ?> body(String request) {
         try {
-            return JSON.std.mapFrom(fabric.ask("cloud1", question)).get("body")
+            return JSON.std.mapFrom(fabric.query("cloud1", request)).get("body")
                             instanceof Map<?, ?> body
                     ? body
                     : Map.of();
@@ -348,29 +376,32 @@ class AuditIT {
     }
 
     private static String selvedge(String... arguments) throws IOException, InterruptedException {
-        var forked = ForkedSelvedge.start(folder.resolve("output"), arguments);
+        var forked = ForkedSelvedge.start(directory.resolve("output"), arguments);
         assertThat(forked.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
-        assertThat(forked.process().exitValue()).as(forked.said()).isZero();
-        return forked.said();
+        assertThat(forked.process().exitValue()).as(forked.readOutput()).isZero();
+        return forked.readOutput();
     }
 
     /**
-     * Returns the number of the node's reports in the audit history, and asserts that none is missing.
+     * Returns the number of the node's reports in the audit history, and asserts that none is
+     * missing.
      */
-    private static long reportsOf(String node) {
-        var told = fates(node);
-        assertThat(told).doesNotContain("missed");
-        return told.stream().filter("reported"::equals).count();
+    private static long journaledReports(String node) {
+        var events = eventTypes(node);
+        assertThat(events).doesNotContain("missed");
+        return events.stream().filter("reported"::equals).count();
     }
 
-    private static boolean hasToldAll(String edge) {
-        return outbox(edge, "depth") == 0 && reportsOf(edge) == outbox(edge, "acknowledged");
+    private static boolean hasDeliveredAllReports(String edge) {
+        return outbox(edge, "depth") == 0 && journaledReports(edge) == outbox(edge, "acknowledged");
     }
 
     /**
-     * Returns the number of reports that the node has created, acknowledged or still queued. The outbox depth alone is unsuitable: it may still fall, because the status can be older than the last acknowledgment.
+     * Returns the number of reports that the node has created, acknowledged or still queued. The
+     * outbox depth alone is unsuitable: it may still fall, because the status can be older than the
+     * last acknowledgment.
      */
-    private static long made(String node) {
+    private static long createdReports(String node) {
         var status = fabric.status(node);
         return outbox(status, "acknowledged") + outbox(status, "depth");
     }
@@ -379,18 +410,18 @@ class AuditIT {
         return outbox(fabric.status(node), field);
     }
 
-    private static long outbox(NodeAnswer status, String field) {
+    private static long outbox(NodeStatusReply status, String field) {
         return status.document().get("outbox") instanceof Map<?, ?> outbox
                         && outbox.get(field) instanceof Number number
                 ? number.longValue()
                 : -1;
     }
 
-    private static List<String> fates(String name) {
+    private static List<String> eventTypes(String name) {
         return history(name).stream().map(entry -> String.valueOf(entry.get("event"))).toList();
     }
 
-    private static List<String> happenedSince(String name, Instant since) {
+    private static List<String> eventTypesSince(String name, Instant since) {
         return history(name).stream()
                 .filter(entry ->
                         Instant.parse(String.valueOf(entry.get("happened"))).isAfter(since))
@@ -398,7 +429,7 @@ class AuditIT {
                 .toList();
     }
 
-    private static Instant happened(String name, String event, Instant since) {
+    private static Instant eventTime(String name, String event, Instant since) {
         return history(name).stream()
                 .filter(entry -> event.equals(entry.get("event")))
                 .map(entry -> Instant.parse(String.valueOf(entry.get("happened"))))
@@ -408,7 +439,8 @@ class AuditIT {
     }
 
     /**
-     * Returns the history entries of the named object, or an empty list if the authority does not respond.
+     * Returns the history entries of the named object, or an empty list if the authority does not
+     * respond.
      */
     private static List<Map<?, ?>> history(String name) {
         try {
@@ -433,7 +465,7 @@ class AuditIT {
     }
 
     private static String get(String target) throws IOException {
-        return fabric.ask("cloud1", "GET " + target);
+        return fabric.query("cloud1", "GET " + target);
     }
 
     private static String encode(String text) {

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
-import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.lab.Pinger;
 import io.selvedge.model.CloudAccess;
 import java.io.IOException;
@@ -26,12 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests cloud nodes whose pods are managed by another CNI. Uses the Flannel example by default; {@code -Dcloud=calico} selects the Calico example. Requires root.
+ * Tests cloud nodes whose pods are managed by another CNI. Uses the Flannel example by default;
+ * {@code -Dcloud=calico} selects the Calico example. Requires root.
  */
 @Tag("lab")
 class CloudAgentIT {
 
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Path EXAMPLE =
             LabUnderTest.checkout()
                     .resolve("examples")
@@ -40,18 +41,19 @@ class CloudAgentIT {
             Map.of("cloud1", "10.99.1.2", "cloud2", "10.99.1.3", "edge1", "192.168.50.11");
 
     /**
-     * A shell script that sends UDP datagrams to the given address until the listener at exactly that address replies.
+     * A shell script that sends UDP datagrams to the given address until the listener at exactly
+     * that address replies.
      */
-    private static final String ASK =
+    private static final String UDP_CLIENT_SCRIPT =
             "until read -rt 0.3 -N 1 <&3 2>/dev/null; do echo >&3; done 3<>/dev/udp/$0/9100";
 
-    private static final String ANSWER =
+    private static final String UDP_SERVER_SCRIPT =
             "$s = IO::Socket::INET->new(LocalAddr => \"$ARGV[0]:9100\", Proto => 'udp'); $s->send('!') while $s->recv($_, 9)";
 
     private final LabUnderTest fabric = LabUnderTest.up("agents", EXAMPLE);
     private final Lab lab = fabric.lab();
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @AfterEach
     void down() {
@@ -59,7 +61,7 @@ class CloudAgentIT {
     }
 
     @Test
-    void edgesAreReachedByWhateverLeadsToTheConnector() throws IOException {
+    void reachesEdgesOverOverlayAndHostGatewayRoutes() throws IOException {
         for (var host : HOSTS.entrySet()) {
             new ProcessBuilder(
                             lab.netns(host.getKey())
@@ -68,38 +70,42 @@ class CloudAgentIT {
                                                     "perl",
                                                     "-MIO::Socket::INET",
                                                     "-e",
-                                                    ANSWER,
+                                                    UDP_SERVER_SCRIPT,
                                                     host.getValue())))
                     .start();
         }
-        try (var within = fabric.ping("cloud2", "cloud1")) {
-            allDirectionsWork();
-            publishedPortsLeadToEdges();
-            aLabelClosesTheEdge();
-            assertThat(LabUnderTest.stop(within).lost()).as("pings lost between the cloud nodes").isZero();
+        try (var cloudPinger = fabric.ping("cloud2", "cloud1")) {
+            checkConnectivityInAllDirections();
+            checkNodePortsReachEdgePods();
+            checkLabelBlocksCloudAccess();
+            assertThat(LabUnderTest.stop(cloudPinger).lost())
+                    .as("pings lost between the cloud nodes")
+                    .isZero();
         }
-        routesGoWithTheConnector();
+        checkRoutesFollowConnectorHealth();
         assertThat(fabric.clearTextPackets()).isZero();
 
-        becomeHostGateways();
-        allDirectionsWork();
-        publishedPortsLeadToEdges();
+        switchToHostGatewayRoutes();
+        checkConnectivityInAllDirections();
+        checkNodePortsReachEdgePods();
         var counters = lab.counters().read();
-        assertThat(counters.remove("box-cloud frames")).as("cleartext packets on the cloud LAN").isPositive();
+        assertThat(counters.remove("box-cloud frames"))
+                .as("cleartext packets on the cloud LAN")
+                .isPositive();
         assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
     }
 
-    private void allDirectionsWork() {
-        assertThat(lab.awaitCarrying(SOON)).as("%s", lab.notCarrying()).isTrue();
+    private void checkConnectivityInAllDirections() {
+        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
         for (var cloud : List.of("cloud1", "cloud2")) {
-            for (var ends : List.of(List.of(cloud, "edge1"), List.of("edge1", cloud))) {
-                var from = ends.getFirst();
-                var pod = lab.podAddress(ends.getLast() + "-a");
+            for (var pair : List.of(List.of(cloud, "edge1"), List.of("edge1", cloud))) {
+                var from = pair.getFirst();
+                var pod = lab.podAddress(pair.getLast() + "-a");
                 fabric.run(from + "-a", "fping", "-r8", pod);
                 fabric.run(from, "fping", "-r8", pod);
                 assertThat(
                                 fabric.run(
-                                        ends.getLast(),
+                                        pair.getLast(),
                                         "conntrack",
                                         "-L",
                                         "-s",
@@ -114,16 +120,17 @@ class CloudAgentIT {
                         "30",
                         "bash",
                         "-c",
-                        ASK,
-                        Objects.requireNonNull(HOSTS.get(ends.getLast())));
+                        UDP_CLIENT_SCRIPT,
+                        Objects.requireNonNull(HOSTS.get(pair.getLast())));
             }
         }
     }
 
     /**
-     * Checks that a node port that is published with kube-proxy style NAT rules reaches an edge pod.
+     * Checks that a node port that is published with kube-proxy style NAT rules reaches an edge
+     * pod.
      */
-    private void publishedPortsLeadToEdges() {
+    private void checkNodePortsReachEdgePods() {
         var pod = lab.podAddress("edge1-a");
         for (var cloud : List.of("cloud1", "cloud2")) {
             fabric.run(
@@ -138,54 +145,56 @@ table ip proxy {
 """
                             .formatted(pod));
             for (var from : List.of("wan", cloud + "-a")) {
-                assertThat(knock(from, cloud, 20).err())
+                assertThat(connectToNodePort(from, cloud, 20).err())
                         .as("the pod, which has no listener, resets the connection")
                         .contains("refused");
             }
-            assertThat(knock("edge1-a", cloud, 1).err()).as("the port is unreachable from an edge pod").isEmpty();
+            assertThat(connectToNodePort("edge1-a", cloud, 1).err())
+                    .as("the port is unreachable from an edge pod")
+                    .isEmpty();
         }
     }
 
-    private void aLabelClosesTheEdge() throws IOException {
+    private void checkLabelBlocksCloudAccess() throws IOException {
         var nodes = EXAMPLE.resolve("nodes.yaml");
         var pings =
                 List.of(
                         fabric.ping("edge1", "cloud1"),
                         fabric.ping("edge1", "cloud2"),
                         fabric.ping("cloud2", "edge1"));
-        LabUnderTest.untilAnswered(pings, SOON);
+        LabUnderTest.awaitAnswered(pings, TIMEOUT);
         lab.applyManifests(
                 Files.writeString(
-                        folder.resolve("nodes.yaml"),
+                        directory.resolve("nodes.yaml"),
                         Files.readString(nodes)
                                 .replace(
                                         "edge: \"\"",
                                         "edge: '', %s: 'false'".formatted(CloudAccess.LABEL))));
         awaitRoute("unreachable");
-        LabUnderTest.untilSilent(pings, SOON);
-        assertThat(lab.awaitCarrying(SOON)).as("%s", lab.notCarrying()).isTrue();
-        fabric.awaitClusterPlane();
-        await().atMost(SOON)
+        LabUnderTest.awaitUnanswered(pings, TIMEOUT);
+        assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
+        fabric.awaitAkkaCluster();
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(fabric.ask("cloud1", "explain edge1 cloud2"))
+                        assertThat(fabric.query("cloud1", "explain edge1 cloud2"))
                                 .contains("edge1 is closed to the cloud"));
         lab.applyManifests(nodes);
-        LabUnderTest.untilAnswered(pings, SOON);
+        LabUnderTest.awaitAnswered(pings, TIMEOUT);
         pings.forEach(Pinger::close);
     }
 
-    private void routesGoWithTheConnector() {
-        lab.cut(Cut.of("cloud1", "cloud2"));
-        long began = System.nanoTime();
+    private void checkRoutesFollowConnectorHealth() {
+        lab.cut(NetworkCut.of("cloud1", "cloud2"));
+        long start = System.nanoTime();
         awaitRoute("unreachable");
-        fabric.figure(
+        fabric.logMeasurement(
                 "routes to an unreachable connector withdrawn after %.1f s"
-                        .formatted((System.nanoTime() - began) / 1e9));
+                        .formatted((System.nanoTime() - start) / 1e9));
         lab.healAll();
         awaitRoute("via");
     }
 
-    private void becomeHostGateways() {
+    private void switchToHostGatewayRoutes() {
         Map.of("cloud1", "cloud2", "cloud2", "cloud1")
                 .forEach((node, other) ->
                         fabric.run(
@@ -197,13 +206,13 @@ table ip proxy {
         awaitRoute("via 10.99.1.2 dev eth0");
     }
 
-    private void awaitRoute(String words) {
+    private void awaitRoute(String expected) {
         Supplier<String> routes = () -> fabric.run("cloud2", "ip", "route", "show", "table", "223");
-        Await.until(SOON, () -> routes.get().contains(words));
-        assertThat(routes.get()).contains(words);
+        Await.until(TIMEOUT, () -> routes.get().contains(expected));
+        assertThat(routes.get()).contains(expected);
     }
 
-    private Exec.Result knock(String from, String node, int seconds) {
+    private Exec.Result connectToNodePort(String from, String node, int seconds) {
         return Exec.run(
                 lab.netns(from)
                         .command(

@@ -21,18 +21,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs {@code selvedge demo} as a new user would, both to completion and interrupted with Ctrl-C. Requires root.
+ * Runs {@code selvedge demo} as a new user would, both to completion and interrupted with Ctrl-C.
+ * Requires root.
  */
 @Tag("demo")
 class DemoIT {
     private static final Path LAB = Path.of("/run/selvedge-lab/demo");
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     private @Nullable ForkedSelvedge demo;
 
     @AfterEach
-    void end() throws InterruptedException {
+    void stopDemo() throws InterruptedException {
         if (demo != null && demo.process().isAlive()) {
             demo.interrupt();
             demo.process().waitFor(60, TimeUnit.SECONDS);
@@ -40,8 +41,8 @@ class DemoIT {
     }
 
     @Test
-    void everyPromiseHolds() throws IOException, InterruptedException {
-        var report = folder.resolve("report.json");
+    void passesAllChecksAndCleansUp() throws IOException, InterruptedException {
+        var report = directory.resolve("report.json");
         var forked =
                 demo(
                         "--cut-seconds",
@@ -51,7 +52,7 @@ class DemoIT {
                         "--report",
                         report.toString());
         assertThat(forked.process().waitFor(240, TimeUnit.SECONDS)).isTrue();
-        System.out.print(forked.said());
+        System.out.print(forked.readOutput());
         assertThat(forked.process().exitValue()).isZero();
         var text = Files.readString(report);
         assertThat(JsonSchemas.violations("report.schema.json", text)).isEmpty();
@@ -60,16 +61,16 @@ class DemoIT {
     }
 
     @Test
-    void ctrlCLeavesNothing() throws IOException, InterruptedException {
+    void cleansUpWhenInterrupted() throws IOException, InterruptedException {
         var forked = demo();
         assertThat(Await.until(Duration.ofSeconds(150), () -> runningCharons() >= 3))
-                .as(forked.said())
+                .as(forked.readOutput())
                 .isTrue();
         assertThat(leftovers()).as("before").isNotEmpty();
         forked.interrupt();
         assertThat(forked.process().waitFor(45, TimeUnit.SECONDS)).isTrue();
         assertThat(forked.process().exitValue()).isNotZero();
-        assertThat(forked.said()).contains("interrupted: cleaning up");
+        assertThat(forked.readOutput()).contains("interrupted: cleaning up");
         assertThat(leftovers()).isEmpty();
     }
 
@@ -77,7 +78,7 @@ class DemoIT {
         var command = new java.util.ArrayList<>(List.of("demo"));
         command.addAll(List.of(options));
         var started =
-                ForkedSelvedge.start(folder.resolve("demo.out"), command.toArray(String[]::new));
+                ForkedSelvedge.start(directory.resolve("demo.out"), command.toArray(String[]::new));
         demo = started;
         return started;
     }
@@ -86,16 +87,14 @@ class DemoIT {
         return processes().stream().filter(line -> line.contains("charon-systemd")).count();
     }
 
-    /**
-     * Returns the network namespaces, processes and directories of the lab that still exist.
-     */
+    /** Returns the network namespaces, processes and directories of the lab that still exist. */
     private static List<String> leftovers() {
-        var left = new java.util.ArrayList<>(namespaces());
-        left.addAll(processes());
+        var remaining = new java.util.ArrayList<>(namespaces());
+        remaining.addAll(processes());
         if (Files.exists(LAB)) {
-            left.add(LAB.toString());
+            remaining.add(LAB.toString());
         }
-        return left;
+        return remaining;
     }
 
     private static List<String> namespaces() {
@@ -107,7 +106,8 @@ class DemoIT {
     }
 
     /**
-     * Returns the processes of the lab. An IKE daemon has the lab's path in its environment, and a node has the path in its command line.
+     * Returns the processes of the lab. An IKE daemon has the lab's path in its environment, and a
+     * node has the path in its command line.
      */
     private static List<String> processes() {
         return ProcessHandle.allProcesses()
@@ -124,7 +124,7 @@ class DemoIT {
     private static String read(long pid, String file) {
         try {
             return Files.readString(Path.of("/proc/" + pid + "/" + file)).replace('\0', ' ');
-        } catch (IOException ended) {
+        } catch (IOException exited) {
             return "";
         }
     }

@@ -18,16 +18,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which classes are available to edge and cloud nodes. An edge can load only the jars that the manifest of {@code edge.jar} lists.
+ * Tests which classes are available to edge and cloud nodes. An edge can load only the jars that
+ * the manifest of {@code edge.jar} lists.
  */
 @Tag("packaging")
 class EdgeClassPathIT {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
 
     /**
-     * Path prefixes of classes that an edge must not have, because only the authority, the tests or the command-line tools need them.
+     * Path prefixes of classes that an edge must not have, because only the authority, the tests or
+     * the command-line tools need them.
      */
-    private static final List<String> ELSEWHERE =
+    private static final List<String> EXCLUDED_FROM_EDGE =
             List.of(
                     "akka/cluster/ddata/Replicator.class",
                     "akka/cluster/sharding/",
@@ -62,17 +64,17 @@ class EdgeClassPathIT {
                     .asPredicate();
 
     @Test
-    void anEdgeHasNothingOfTheAuthorityNorOfTheLaboratory() throws IOException {
+    void edgeJarExcludesAuthorityAndLabClasses() throws IOException {
         var classes = classes(DIST.resolve("edge.jar"));
         assertThat(classes)
                 .contains("io/selvedge/node/Node.class", "akka/cluster/Cluster.class")
-                .contains("io/selvedge/driver/Commands.class")
+                .contains("io/selvedge/driver/CommandRunner.class")
                 .noneMatch(name -> name.matches("io/selvedge/cli/[^/]+"))
-                .noneMatch(name -> ELSEWHERE.stream().anyMatch(name::startsWith));
+                .noneMatch(name -> EXCLUDED_FROM_EDGE.stream().anyMatch(name::startsWith));
     }
 
     @Test
-    void aCloudNodeHasTheAuthorityAndNotTheLaboratory() throws IOException {
+    void cloudJarIncludesAuthorityButNotLab() throws IOException {
         assertThat(classes(DIST.resolve("cloud.jar")))
                 .contains(
                         "io/selvedge/node/Node.class", "io/selvedge/authority/CloudAuthority.class")

@@ -9,9 +9,9 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
-import io.selvedge.plan.BesideFlannel;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.FlannelFabric;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.replication.record.DecodedRecord;
@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a cloud agent turns the records of 10,000 edges into kernel routes, using a real network namespace.
+ * Tests that a cloud agent turns the records of 10,000 edges into kernel routes, using a real
+ * network namespace.
  */
 @Tag("kernel")
 class EdgeRoutesNetnsIT {
@@ -35,12 +36,12 @@ class EdgeRoutesNetnsIT {
 
     private final NetworkNamespace node = NetworkNamespace.create("edge-routes");
     private final IncrementalPlanner planner =
-            new IncrementalPlanner(Fabrics.subject(1), BesideFlannel.DEFAULTS);
+            new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS);
     private final IpDriver driver =
             new IpDriver(
                     node.commands(),
                     HostConfig.sysctls(),
-                    BesideFlannel.DEFAULTS.forwarders(),
+                    FlannelFabric.DEFAULTS.forwardingDevices(),
                     new ProbeNamespace(node.commands(), "none"));
 
     @AfterEach
@@ -49,40 +50,40 @@ class EdgeRoutesNetnsIT {
     }
 
     @Test
-    void allAreRoutedChangedAndWithdrawn() throws IOException {
+    void installsUpdatesAndWithdrawsRoutesOfAllEdges() throws IOException {
         node.exec("ip link add flannel.1 up type vxlan id 1 dstport 8472");
-        var view = BesideFlannel.view(EDGES);
-        bring("10,000 prefixes", view, Set.of());
-        assertThat(routed()).isEqualTo(EDGES);
+        var view = FlannelFabric.view(EDGES);
+        reconcile("10,000 prefixes", view, Set.of());
+        assertThat(countRoutes()).isEqualTo(EDGES);
 
         var changes = new HashMap<Scope, List<DecodedRecord>>();
         IntStream.range(2, 1_002)
                 .forEach(edge ->
                         changes.putAll(
-                                BesideFlannel.regranted(
-                                        edge, BesideFlannel.pods(2 * EDGES + edge), false)));
+                                FlannelFabric.regranted(
+                                        edge, FlannelFabric.pods(2 * EDGES + edge), false)));
         view = view.update(changes);
-        assertThat(bring("1,000 of them changed", view, Set.of())).isEqualTo(2_000);
-        assertThat(bring("none changed", view, Set.of())).isZero();
-        assertThat(routed()).isEqualTo(EDGES);
+        assertThat(reconcile("1,000 of them changed", view, Set.of())).isEqualTo(2_000);
+        assertThat(reconcile("none changed", view, Set.of())).isZero();
+        assertThat(countRoutes()).isEqualTo(EDGES);
 
-        bring("all withdrawn", view, Set.of(BesideFlannel.pods(0).gateway()));
-        assertThat(routed()).isZero();
+        reconcile("all withdrawn", view, Set.of(FlannelFabric.pods(0).gateway()));
+        assertThat(countRoutes()).isZero();
     }
 
     @Test
-    void aBridgeThatWasOursIsLeftToTheOtherCni() throws IOException {
+    void leavesPreviouslyManagedBridgeToOtherCni() throws IOException {
         node.exec("ip link add cni0 up type bridge");
         node.exec("ip link set cni0 alias " + IpDriver.PODS_ALIAS);
         node.exec("ip address add 10.0.1.1/24 dev cni0");
-        var plan = planner.next(BesideFlannel.view(1));
+        var plan = planner.next(FlannelFabric.view(1));
         driver.apply(Diff.between(driver.observe(), plan.ip()));
         assertThat(Diff.between(driver.observe(), plan.ip()).isEmpty()).isTrue();
         assertThat(node.commands().run("", "ip", "address", "show", "cni0"))
                 .contains("10.0.1.1/24");
     }
 
-    private long routed() throws IOException {
+    private long countRoutes() throws IOException {
         return node.commands()
                 .run("", "ip", "route", "show", "table", "223")
                 .lines()
@@ -90,15 +91,15 @@ class EdgeRoutesNetnsIT {
                 .count();
     }
 
-    private int bring(String what, View view, Set<IpAddress> silent) throws IOException {
-        long began = System.nanoTime();
+    private int reconcile(String label, View view, Set<IpAddress> unresponsive) throws IOException {
+        long start = System.nanoTime();
         var diff =
                 Diff.between(
                         driver.observe(),
-                        BesideFlannel.HOST.routed(planner.next(view), silent).ip());
+                        FlannelFabric.HOST.withEdgeRoutes(planner.next(view), unresponsive).ip());
         driver.apply(diff);
         System.out.printf(
-                "FIGURE cloud agent, %s: %.2f s%n", what, (System.nanoTime() - began) / 1e9);
+                "FIGURE cloud agent, %s: %.2f s%n", label, (System.nanoTime() - start) / 1e9);
         return diff.size();
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Cut;
+import io.selvedge.lab.NetworkCut;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -14,28 +14,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that a node identifies a foreign firewall that drops fabric traffic, and that no node reports the affected tunnel as healthy.
+ * Tests that a node identifies a foreign firewall that drops fabric traffic, and that no node
+ * reports the affected tunnel as healthy.
  */
 @Tag("lab")
 class ForeignFirewallsIT extends HostileHost {
-    /**
-     * The interval between TCP probes to a peer that answers pings.
-     */
-    private static final Duration TCP_TRIED = Duration.ofMinutes(2);
+    /** The interval between TCP probes to a peer that answers pings. */
+    private static final Duration TCP_PROBE_INTERVAL = Duration.ofMinutes(2);
 
     @Override
-    String name() {
+    String labName() {
         return "firewalls";
     }
 
     @Test
-    void aFirewallDropsWhatIsForwardedAndIsNamed() {
+    void identifiesChainThatDropsForwardedPackets() {
         var chain = "chain FORWARD of table ip filter (its policy)";
-        try (var _ = foreign("edge1", "iptables -P FORWARD DROP", "iptables -P FORWARD ACCEPT")) {
-            assertNamed("edge1", "edge4", chain);
-            assertNamed("edge1", "cloud1", chain);
+        try (var _ =
+                applyForeignChange(
+                        "edge1", "iptables -P FORWARD DROP", "iptables -P FORWARD ACCEPT")) {
+            assertDownBecauseOf("edge1", "edge4", chain);
+            assertDownBecauseOf("edge1", "cloud1", chain);
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
 
         var firewalld =
                 """
@@ -44,74 +45,74 @@ class ForeignFirewallsIT extends HostileHost {
                 add rule inet firewalld filter_FORWARD ct state established,related accept
                 add rule inet firewalld filter_FORWARD reject with icmpx admin-prohibited
                 """;
-        try (var _ = foreign("edge1", "nft " + firewalld, "nft delete table inet firewalld")) {
-            assertNamed("edge1", "edge4", "chain filter_FORWARD of table inet firewalld");
+        try (var _ =
+                applyForeignChange(
+                        "edge1", "nft " + firewalld, "nft delete table inet firewalld")) {
+            assertDownBecauseOf("edge1", "edge4", "chain filter_FORWARD of table inet firewalld");
             assertThat(
                             Await.until(
-                                    SOON,
+                                    TIMEOUT,
                                     () -> !tunnel("edge4", "edge1").health().equals("healthy")))
-                    .as("the peer detects the fault, although the firewall still passes" + " established flows")
+                    .as(
+                            "the peer detects the fault, although the firewall still passes"
+                                    + " established flows")
                     .isTrue();
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"tcp", "udp"})
-    void aFirewallLetsPingsPassAndNotWhatPodsDo(String protocol) {
+    void identifiesFirewallThatPassesPingButDropsTcpOrUdp(String protocol) {
         var drop = "iptables -%s FORWARD -p " + protocol + " -j DROP";
-        try (var _ = foreign("edge1", drop.formatted("A"), drop.formatted("D"))) {
+        try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
             assertThat(
                             Await.until(
-                                    TCP_TRIED.plus(SOON),
+                                    TCP_PROBE_INTERVAL.plus(TIMEOUT),
                                     () -> fault("edge1", "edge4").contains("chain FORWARD")))
                     .as("%s", tunnel("edge1", "edge4"))
                     .isTrue();
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
 
-    /**
-     * The tunnel itself passes full-size packets, and small probes succeed.
-     */
+    /** The tunnel itself passes full-size packets, and small probes succeed. */
     @Test
-    void aFirewallDropsLargePacketsOfPods() {
+    void detectsFirewallThatDropsLargePodPackets() {
         var drop = "iptables -%s FORWARD -m length --length 1001: -j DROP";
-        try (var _ = foreign("edge1", drop.formatted("A"), drop.formatted("D"))) {
+        try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
             assertThat(
                             Await.until(
-                                    SOON.multipliedBy(4),
+                                    TIMEOUT.multipliedBy(4),
                                     () -> fault("edge1", "cloud1").contains("above 1000 bytes")))
                     .as(() -> tunnel("edge1", "cloud1").toString())
                     .isTrue();
             assertThat(tunnel("edge1", "cloud1").health()).isEqualTo("degraded");
         }
-        assertThat(fabric.lab().awaitCarrying(SOON.multipliedBy(4)))
-                .as("%s", fabric.lab().notCarrying())
+        assertThat(fabric.lab().awaitHealthy(TIMEOUT.multipliedBy(4)))
+                .as("%s", fabric.lab().unhealthyNodes())
                 .isTrue();
     }
 
-    /**
-     * The connector's own tunnels all stay healthy; only relayed traffic is dropped.
-     */
+    /** The connector's own tunnels all stay healthy; only relayed traffic is dropped. */
     @Test
-    void theConnectorsFirewallDropsWhatItRelays() {
+    void reportsWhenConnectorFirewallDropsRelayedPackets() {
         var drop = "iptables -%s FORWARD -i ipsec0 -o ipsec0 -j DROP";
-        try (var _ = foreign("cloud1", drop.formatted("A"), drop.formatted("D"))) {
-            fabric.lab().cut(Cut.of("edge3", "edge4"));
+        try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
+            fabric.lab().cut(NetworkCut.of("edge3", "edge4"));
             assertThat(
                             Await.until(
-                                    SOON.multipliedBy(3),
+                                    TIMEOUT.multipliedBy(3),
                                     () ->
                                             faults("cloud1")
                                                     .anyMatch(it -> it.contains("chain FORWARD"))))
                     .isTrue();
-            assertThat(Await.until(SOON, () -> tunnel("edge3", "edge4").health().equals("down")))
+            assertThat(Await.until(TIMEOUT, () -> tunnel("edge3", "edge4").health().equals("down")))
                     .isTrue();
         } finally {
             fabric.lab().healAll();
         }
-        assertThat(Await.until(SOON.multipliedBy(2), () -> fabric.status("cloud1").isWell()))
+        assertThat(Await.until(TIMEOUT.multipliedBy(2), () -> fabric.status("cloud1").isHealthy()))
                 .isTrue();
     }
 
@@ -119,53 +120,53 @@ class ForeignFirewallsIT extends HostileHost {
      * The only sign of the fault on edge1 is that a TCP connection from its own pod gets no reply.
      */
     @Test
-    void anothersFirewallDropsTcpAlone() {
-        var open = ": </dev/tcp/%s/7".formatted(fabric.lab().podAddress("edge4-a"));
+    void reportsPeerFirewallThatDropsOnlyTcp() {
+        var connect = ": </dev/tcp/%s/7".formatted(fabric.lab().podAddress("edge4-a"));
         try (var _ =
-                foreign(
+                applyForeignChange(
                         "edge4",
                         "iptables -A FORWARD -p tcp -j DROP",
                         "iptables -D FORWARD -p tcp -j DROP")) {
-            long began = System.nanoTime();
+            long start = System.nanoTime();
             // Connect repeatedly: after a failed connection, which the previous test may have
             // caused, the node ignores further ones for a while.
             assertThat(
                             Await.until(
-                                    SOON.multipliedBy(2),
+                                    TIMEOUT.multipliedBy(2),
                                     () ->
                                             !succeeds(
                                                             "edge1-a", "timeout", "1.5", "bash",
-                                                            "-c", open)
+                                                            "-c", connect)
                                                     && fault("edge1", "edge4").contains("TCP")))
                     .as("%s", tunnel("edge1", "edge4"))
                     .isTrue();
-            fabric.figure("TCP dropped by a peer: reported after %.1f s".formatted(since(began)));
+            fabric.logMeasurement(
+                    "TCP dropped by a peer: reported after %.1f s".formatted(secondsSince(start)));
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
 
     /**
-     * The connector reports the chain that drops the packets, and the edges report that the fault is not on their side.
+     * The connector reports the chain that drops the packets, and the edges report that the fault
+     * is not on their side.
      */
     @Test
-    void theConnectorsFirewallDropsIke() {
+    void reportsWhenConnectorFirewallDropsIke() {
         var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
-        try (var talk = fabric.ping("edge1", "cloud1")) {
-            try (var _ = foreign("cloud1", drop.formatted("A"), drop.formatted("D"))) {
+        try (var pinger = fabric.ping("edge1", "cloud1")) {
+            try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
                 assertFault("cloud1", "edge1", "chain INPUT");
                 assertFault("edge1", "cloud1", "do not pass");
             }
-            LabUnderTest.untilAnswered(List.of(talk), SOON);
+            LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
         }
     }
 
-    /**
-     * Traffic falls back to the relay, so pods notice only the longer path.
-     */
+    /** Traffic falls back to the relay, so pods notice only the longer path. */
     @Test
-    void anEdgesFirewallDropsIkeAndADirectPathIsMissed() {
+    void reportsEdgeFirewallThatDropsIke() {
         var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
-        try (var _ = foreign("edge4", drop.formatted("I"), drop.formatted("D"))) {
+        try (var _ = applyForeignChange("edge4", drop.formatted("I"), drop.formatted("D"))) {
             assertThat(
                             Await.until(
                                     Duration.ofMinutes(2),
@@ -179,21 +180,21 @@ class ForeignFirewallsIT extends HostileHost {
         }
     }
 
-    private void assertNamed(String node, String peer, String culprit) {
+    private void assertDownBecauseOf(String node, String peer, String cause) {
         assertThat(
                         Await.until(
-                                SOON,
+                                TIMEOUT,
                                 () -> {
                                     var tunnel = tunnel(node, peer);
                                     return tunnel.health().equals("down")
-                                            && tunnel.fault().contains(culprit);
+                                            && tunnel.fault().contains(cause);
                                 }))
                 .as("%s", tunnel(node, peer))
                 .isTrue();
     }
 
-    private void assertFault(String node, String peer, String words) {
-        assertThat(Await.until(SOON, () -> fault(node, peer).contains(words)))
+    private void assertFault(String node, String peer, String expected) {
+        assertThat(Await.until(TIMEOUT, () -> fault(node, peer).contains(expected)))
                 .as(fault(node, peer))
                 .isTrue();
     }

@@ -4,7 +4,7 @@ package io.selvedge.acceptance;
 
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Jvm;
+import io.selvedge.lab.JvmCommand;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A {@code selvedge} command that runs in a separate process, started in the same way as by the launcher script.
+ * A {@code selvedge} command that runs in a separate process, started in the same way as by the
+ * launcher script.
  */
 record ForkedSelvedge(Process process, Path output) {
 
@@ -23,15 +24,17 @@ record ForkedSelvedge(Process process, Path output) {
 
     /**
      * Starts the command under a wrapper command, for example in another network namespace.
-     * @param within a command prefix that runs its remaining arguments, such as {@code ip netns exec NAME}
+     *
+     * @param wrapper a command prefix that runs its remaining arguments, such as {@code ip netns
+     *     exec NAME}
      */
-    static ForkedSelvedge start(List<String> within, Path output, String... arguments)
+    static ForkedSelvedge start(List<String> wrapper, Path output, String... arguments)
             throws IOException {
-        var command = new ArrayList<>(within);
+        var command = new ArrayList<>(wrapper);
         // A process that is started in the background ignores SIGINT, and its children would
         // inherit that.
         command.addAll(List.of("env", "--default-signal=INT"));
-        command.addAll(Jvm.of(DevTools.class.getName(), List.of(arguments)));
+        command.addAll(JvmCommand.of(DevTools.class.getName(), List.of(arguments)));
         var process =
                 new ProcessBuilder(command)
                         .directory(LabUnderTest.checkout().toFile())
@@ -42,14 +45,12 @@ record ForkedSelvedge(Process process, Path output) {
         return new ForkedSelvedge(process, output);
     }
 
-    /**
-     * Sends SIGINT to the process, as Ctrl-C does.
-     */
+    /** Sends SIGINT to the process, as Ctrl-C does. */
     void interrupt() {
         Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
     }
 
-    String said() {
+    String readOutput() {
         try {
             return Files.readString(output);
         } catch (IOException notYet) {

@@ -8,17 +8,17 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.ChartInstall;
 import io.selvedge.lab.ClearTextCounters;
-import io.selvedge.lab.Cut;
-import io.selvedge.lab.Dig;
+import io.selvedge.lab.DigResult;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Jvm;
+import io.selvedge.lab.HelmInstaller;
+import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.NetworkCut;
+import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
@@ -39,21 +39,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the life cycle of a Helm release, from the install commands in the README to uninstalling, with the real images on real kubelets. FabEdge initially manages edge3. Requires root.
+ * Tests the life cycle of a Helm release, from the install commands in the README to uninstalling,
+ * with the real images on real kubelets. FabEdge initially manages edge3. Requires root.
  */
 @Tag("kubernetes")
 class HelmIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final Path FABEDGE = Path.of("src/test/resources/fabedge").toAbsolutePath();
     private static final String UPGRADE =
             "helm upgrade selvedge deploy/chart -n selvedge --values values.yaml ";
 
-    /**
-     * The capability mask for NET_BIND_SERVICE, NET_ADMIN, NET_RAW, SYS_PTRACE and SYS_ADMIN.
-     */
+    /** The capability mask for NET_BIND_SERVICE, NET_ADMIN, NET_RAW, SYS_PTRACE and SYS_ADMIN. */
     private static final String CAPABILITIES = "0000000000283400";
 
-    private final Progress progress = new Progress(System.out);
+    private final ProgressPrinter progress = new ProgressPrinter(System.out);
     private final LabSession session = LabSession.of("helm", progress);
     private final Map<String, List<String>> before = new HashMap<>();
     private final CompletableFuture<Instant> firstEdge = new CompletableFuture<>();
@@ -67,33 +66,33 @@ class HelmIT {
     }
 
     @Test
-    void fromInstallToUninstall() throws Exception {
+    void installsUpgradesMigratesAndUninstalls() throws Exception {
         session.down();
         session.withKubelets()
-                .showingUntouched(this::besideFabEdge)
-                .up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), PATIENCE);
-        awaitCarrying("cloud1", "edge1", "edge2");
-        var began =
+                .withBeforeInstall(this::setUpFabEdge)
+                .up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), TIMEOUT);
+        awaitHealthy("cloud1", "edge1", "edge2");
+        var start =
                 Files.getLastModifiedTime(lab().files().resolve("workstation/authority"))
                         .toInstant();
         progress.print(
                 "FIGURE from helm install to the first healthy edge: %d s"
-                        .formatted(Duration.between(began, firstEdge.get()).toSeconds()));
+                        .formatted(Duration.between(start, firstEdge.get()).toSeconds()));
         assertThat(Files.readString(LabUnderTest.checkout().resolve("README.md")))
-                .contains(ChartInstall.COMMANDS);
-        imagesAreSmallAndAccountedFor();
-        nodesHaveNoMoreThanTheyNeed();
-        thePluginAnswers();
-        aRollLosesNothing();
-        anEdgeNeedsNothingOfMetaServer();
-        theConnectorLosesItsDisk();
-        anEdgeComesFromFabEdgeAndGoesBack();
-        uninstallLeavesHostsAsTheyWere();
+                .contains(HelmInstaller.COMMANDS);
+        checkImageSizesAndSboms();
+        checkLeastPrivilege();
+        checkKubectlPlugin();
+        checkRollingUpdateLosesNoPackets();
+        checkEdgeDoesNotDependOnMetaServer();
+        checkRestoreAfterConnectorDiskLoss();
+        checkMigrationFromFabEdgeAndBack();
+        checkUninstallRestoresHosts();
     }
 
-    private void besideFabEdge(Lab lab) {
-        on("edge3", "source " + FABEDGE.resolve("host.sh"));
-        Exec.must(
+    private void setUpFabEdge(Lab lab) {
+        runOnHost("edge3", "source " + FABEDGE.resolve("host.sh"));
+        Exec.runOrThrow(
                 lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())),
                 "");
         assertThat(migrate("inspect"))
@@ -103,16 +102,16 @@ class HelmIT {
         Thread.ofVirtual()
                 .start(() -> {
                     Await.until(
-                            PATIENCE,
+                            TIMEOUT,
                             () ->
                                     firstEdge.isDone()
-                                            || carries(lab, "edge1")
-                                            || carries(lab, "edge2"));
+                                            || isHealthy(lab, "edge1")
+                                            || isHealthy(lab, "edge2"));
                     firstEdge.complete(Instant.now());
                 });
     }
 
-    private void imagesAreSmallAndAccountedFor() throws IOException {
+    private void checkImageSizesAndSboms() throws IOException {
         var images = LabUnderTest.checkout().resolve("target/images");
         assertThat(Files.size(images.resolve("selvedge-edge.tar"))).isLessThan(90_000_000);
         var architecture = sh("dpkg --print-architecture").strip();
@@ -134,13 +133,20 @@ class HelmIT {
                         "pkg:deb/debian/containernetworking-plugins@");
     }
 
-    private void nodesHaveNoMoreThanTheyNeed() throws IOException {
-        sh(ChartInstall.COMMANDS.lines().toList().getLast()); // This would fail if the authority Secret
-                                                              // still existed.
-        await().atMost(PATIENCE)
+    private void checkLeastPrivilege() throws IOException {
+        sh(
+                HelmInstaller.COMMANDS
+                        .lines()
+                        .toList()
+                        .getLast()); // This would fail if the authority Secret
+        // still existed.
+        await().atMost(TIMEOUT)
                 .until(() -> !sh("kubectl -n selvedge get secrets -o name").contains("authority"));
         for (var node : List.of("cloud1", "edge1")) {
-            assertThat(Exec.must(lab().netns(node).command(List.of("nft", "list", "ruleset")), ""))
+            assertThat(
+                            Exec.runOrThrow(
+                                    lab().netns(node).command(List.of("nft", "list", "ruleset")),
+                                    ""))
                     .as("the host's older nft can list the ruleset")
                     .contains("table inet selvedge");
             var process = Path.of("/proc/" + lab().process(node).pid().orElseThrow());
@@ -161,7 +167,7 @@ class HelmIT {
         }
     }
 
-    private void thePluginAnswers() {
+    private void checkKubectlPlugin() {
         assertThat(sh("kubectl selvedge cluster-info")).contains("beijing", "10.244.0.0/16");
         assertThat(sh("kubectl selvedge images"))
                 .containsPattern(
@@ -183,12 +189,12 @@ class HelmIT {
         sh("kubectl -n selvedge delete pod net-tool-cloud1");
     }
 
-    private void aRollLosesNothing() {
-        await().atMost(PATIENCE)
+    private void checkRollingUpdateLosesNoPackets() {
+        await().atMost(TIMEOUT)
                 .until(() ->
                         Stream.ofNullable(lab().status("edge1"))
                                 .flatMap(status -> Stream.ofNullable(status.tunnel("edge2")))
-                                .anyMatch(NodeAnswer.Tunnel::isDirect));
+                                .anyMatch(NodeStatusReply.Tunnel::isDirect));
         var tunnels = tunnels();
         try (var toEdge = ping("edge1", "edge2");
                 var toCloud = ping("edge2", "cloud1")) {
@@ -198,7 +204,7 @@ class HelmIT {
                                             + "--set connector.image.repository=localhost/selvedge-edge 2>&1 || true"))
                     .contains("UPGRADE FAILED", "try-images");
             sh(UPGRADE + "--set agent.image.repository=localhost/selvedge-strongswan");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() ->
                             assertThat(sh("kubectl selvedge rollout 0 2>&1 || true"))
                                     .contains(
@@ -208,9 +214,10 @@ class HelmIT {
             assertThat(sh("kubectl selvedge images"))
                     .containsPattern("edge2 .* localhost/selvedge-edge:");
             sh("helm rollback selvedge 1 -n selvedge && kubectl selvedge rollout");
-            progress.print("the rollout of a broken image paused at the first edge and was rolled back");
+            progress.print(
+                    "the rollout of a broken image paused at the first edge and was rolled back");
 
-            var began = Instant.now();
+            var start = Instant.now();
             sh(
                     UPGRADE
                             + "--values deploy/chart/frameworks/kubeedge.yaml --set image.tag=next && kubectl selvedge rollout");
@@ -221,7 +228,7 @@ class HelmIT {
             progress.print(
                     "FIGURE rolling update of three nodes in %d s: %s"
                             .formatted(
-                                    Duration.between(began, Instant.now()).toSeconds(), reports));
+                                    Duration.between(start, Instant.now()).toSeconds(), reports));
             assertThat(reports).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
         }
         assertThat(tunnels()).isEqualTo(tunnels);
@@ -231,9 +238,9 @@ class HelmIT {
                 .isEqualTo("[\"helm\"]\n");
     }
 
-    private void anEdgeNeedsNothingOfMetaServer() throws IOException {
+    private void checkEdgeDoesNotDependOnMetaServer() throws IOException {
         sh("kubectl create service clusterip lab --clusterip=10.96.0.77 --tcp=80:8080");
-        var served =
+        var callService =
                 lab().netns("edge2-a")
                         .command(
                                 List.of(
@@ -242,12 +249,12 @@ class HelmIT {
                                         "-u",
                                         "TCP:10.96.0.77:80,connect-timeout=2",
                                         "-"));
-        await().atMost(PATIENCE).until(() -> Exec.run(served, "").out().startsWith("edge"));
-        try (var meta = new MetaServerDouble(lab().netns("edge1"))) {
-            lab().cut(Cut.of("plant-a", null));
+        await().atMost(TIMEOUT).until(() -> Exec.run(callService, "").out().startsWith("edge"));
+        try (var meta = new FakeMetaServer(lab().netns("edge1"))) {
+            lab().cut(NetworkCut.of("plant-a", null));
             var stale =
                     CompletableFuture.supplyAsync(() ->
-                            Exec.must(
+                            Exec.runOrThrow(
                                     lab().netns("edge1")
                                             .command(
                                                     List.of(
@@ -255,14 +262,14 @@ class HelmIT {
                                                             "-t30",
                                                             "-",
                                                             "TCP:127.0.0.1:"
-                                                                    + MetaServerDouble.PORT
+                                                                    + FakeMetaServer.PORT
                                                                     + ",shut-none")),
                                     "GET /api/v1/pods HTTP/1.0\r\n\r\n"));
             lab().process("edge1").kill();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> {
                         assertThat(
-                                        Dig.from(
+                                        DigResult.query(
                                                         lab().netns("edge1-a"),
                                                         "@169.254.25.10",
                                                         "lab.default.svc.cluster.local")
@@ -276,14 +283,16 @@ class HelmIT {
                                                                 lab().files()
                                                                         .resolve(
                                                                                 "nodes/edge1/data/node.sock"),
-                                                                PATIENCE)
-                                                        .ask("service lab edge1"),
+                                                                TIMEOUT)
+                                                        .request("service lab edge1"),
                                                 StandardCharsets.UTF_8))
                                 .contains('"' + lab().podAddress("edge1-a") + ":8080")
                                 .doesNotContain("10.244.1.9");
                     });
-            assertThat(stale.join()).as("a client of MetaServer gets the stale pod address").contains("10.244.1.99");
-            assertThat(meta.asked()).containsExactly("/api/v1/pods");
+            assertThat(stale.join())
+                    .as("a client of MetaServer gets the stale pod address")
+                    .contains("10.244.1.99");
+            assertThat(meta.requests()).containsExactly("/api/v1/pods");
         } catch (AssertionError failed) {
             throw new AssertionError(String.join("\n", lab().process("edge1").logTail(12)), failed);
         } finally {
@@ -292,27 +301,28 @@ class HelmIT {
     }
 
     /**
-     * Deletes the connector's files and restores them from a backup. The saved sysctl values are kept, because the host does not reboot and its kernel still has the changed values.
+     * Deletes the connector's files and restores them from a backup. The saved sysctl values are
+     * kept, because the host does not reboot and its kernel still has the changed values.
      */
-    private void theConnectorLosesItsDisk() {
+    private void checkRestoreAfterConnectorDiskLoss() {
         sh("kubectl selvedge backup beijing.tar");
-        on(
+        runOnHost(
                 "cloud1",
                 "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); find /var/lib/selvedge/* /etc/selvedge/* -depth ! -name former-sysctls ! -name node -delete; kill -KILL $daemon");
         lab().process("cloud1").kill();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() ->
                         sh("kubectl -n selvedge logs daemonset/cloud 2>&1 || true")
                                 .contains("from a backup"));
         sh("kubectl selvedge restore beijing.tar");
-        awaitCarrying("cloud1", "edge1", "edge2");
-        await().atMost(PATIENCE)
+        awaitHealthy("cloud1", "edge1", "edge2");
+        await().atMost(TIMEOUT)
                 .until(() ->
                         sh("kubectl selvedge history edge1 edge2 2>&1 || true")
                                 .contains("established"));
     }
 
-    private void anEdgeComesFromFabEdgeAndGoesBack() {
+    private void checkMigrationFromFabEdgeAndBack() {
         assertThatThrownBy(() -> migrate("take", "edge1", "--back"))
                 .hasMessageContaining("never FabEdge's");
         assertThat(migrate("inspect"))
@@ -330,8 +340,8 @@ class HelmIT {
                 .doesNotContain(
                         "FABEDGE", "192.168.50.1 dev eth0 table 220", "net.d/fabedge.conflist")
                 .contains("networks/selvedge/" + pod, "br-fabedge");
-        try (var both = ping("cloud1", "edge3")) {
-            LabUnderTest.untilAnswered(List.of(both), PATIENCE);
+        try (var pinger = ping("cloud1", "edge3")) {
+            LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
         }
         assertThat(lab().podAddress("edge3-a")).isEqualTo(pod);
 
@@ -339,20 +349,20 @@ class HelmIT {
         assertThat(HostState.difference(before.get("edge3"), state("edge3")))
                 .as("only the files of Selvedge, such as keys, remain")
                 .allMatch(line -> line.matches("\\+ file: .*/(etc|lib|run)/selvedge.*"));
-        Exec.must(lab().netns("edge3").command(List.of("fping", pod)), "");
+        Exec.runOrThrow(lab().netns("edge3").command(List.of("fping", pod)), "");
     }
 
-    private void uninstallLeavesHostsAsTheyWere() {
+    private void checkUninstallRestoresHosts() {
         assertThat(ClearTextCounters.total(lab().counters().read())).isZero();
-        lab().cut(Cut.of("edge2", null));
+        lab().cut(NetworkCut.of("edge2", null));
         sh(
                 "kubectl label node edge1 node-role.kubernetes.io/edge- && helm uninstall selvedge -n selvedge");
-        List.of("edge1", "edge3").forEach(this::awaitAsBefore);
+        List.of("edge1", "edge3").forEach(this::awaitOriginalState);
         assertThat(state("edge2"))
                 .as("the isolated edge has not yet noticed the uninstall")
                 .contains("nft: table inet selvedge");
         lab().healAll();
-        awaitAsBefore("edge2");
+        awaitOriginalState("edge2");
         sh("kubectl -n selvedge rollout status daemonset/uninstall --timeout=2m");
         assertThat(
                         HostState.difference(
@@ -360,11 +370,11 @@ class HelmIT {
                 .anyMatch(line -> line.endsWith("authority/authority.key"))
                 .allMatch(line -> line.matches("\\+ file: .*/(etc|lib)/selvedge.*"));
         sh("kubectl -n selvedge set env daemonset/uninstall --containers=leave SELVEDGE_PURGE=yes");
-        awaitAsBefore("cloud1");
+        awaitOriginalState("cloud1");
     }
 
-    private void awaitAsBefore(String node) {
-        await().atMost(PATIENCE)
+    private void awaitOriginalState(String node) {
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() ->
                         assertThat(
@@ -391,7 +401,7 @@ class HelmIT {
     }
 
     private String kubelet(String node) {
-        return Exec.must(
+        return Exec.runOrThrow(
                         List.of(
                                 "sh",
                                 "-c",
@@ -403,8 +413,8 @@ class HelmIT {
                 .orElseThrow();
     }
 
-    private void on(String node, String line) {
-        Exec.must(
+    private void runOnHost(String node, String line) {
+        Exec.runOrThrow(
                 List.of(
                         "nsenter",
                         "--mount",
@@ -419,17 +429,17 @@ class HelmIT {
 
     private List<String> tunnels() {
         return Stream.of("edge1", "edge2")
-                .flatMap(node -> lab().answer(node).tunnels().stream())
+                .flatMap(node -> lab().requireStatus(node).tunnels().stream())
                 .map(tunnel -> tunnel.peer() + " " + tunnel.ids())
                 .toList();
     }
 
-    private void awaitCarrying(String... nodes) {
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(lab().notCarrying()).doesNotContainKeys(nodes));
+    private void awaitHealthy(String... nodes) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(lab().unhealthyNodes()).doesNotContainKeys(nodes));
     }
 
-    private static boolean carries(Lab lab, String node) {
+    private static boolean isHealthy(Lab lab, String node) {
         var status = lab.status(node);
         return status != null && status.health().equals("healthy");
     }
@@ -440,19 +450,20 @@ class HelmIT {
     }
 
     private String migrate(String... arguments) {
-        var words =
+        var command =
                 new ArrayList<>(
                         List.of(
                                 "migrate",
                                 "--kubeconfig="
                                         + lab().files().resolve("kubernetes/admin.kubeconfig")));
-        words.addAll(List.of(arguments));
-        return Exec.must(
-                lab().netns("cloud1").command(Jvm.of(DevTools.class.getName(), words)), "");
+        command.addAll(List.of(arguments));
+        return Exec.runOrThrow(
+                lab().netns("cloud1").command(JvmCommand.of(DevTools.class.getName(), command)),
+                "");
     }
 
     private String sh(String line) {
-        return Exec.must(lab().workstation("set -o pipefail; " + line), "");
+        return Exec.runOrThrow(lab().shellCommand("set -o pipefail; " + line), "");
     }
 
     private Lab lab() {

@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Captures all host state that Selvedge might change, as lines of text that can be compared. State that belongs to pods or the kubelet is left out.
+ * Captures all host state that Selvedge might change, as lines of text that can be compared. State
+ * that belongs to pods or the kubelet is left out.
  */
 final class HostState {
-    private static final String LOOK =
+    private static final String SNAPSHOT_SCRIPT =
             """
             part() { "${@:2}" 2>/dev/null | grep -vE 'veth|fe80:|KUBE-|^[#*]|^COMMIT|^:[A-Z]+ ACCEPT' | sed "s|^|$1: |"; }
             tables() { { nft list tables || echo "nft fails"; } | grep -vE ' ip6? (filter|nat|mangle)$'; }
@@ -40,11 +41,13 @@ final class HostState {
 
     /**
      * Returns the state of a host as sorted lines.
-     * @param folders directories whose files are listed recursively, as paths in this process's mount namespace
+     *
+     * @param directories directories whose files are listed recursively, as paths in this process's
+     *     mount namespace
      */
-    static List<String> of(Netns host, List<Path> folders) {
-        var command = new ArrayList<>(List.of("bash", "-c", LOOK, host.name()));
-        folders.forEach(folder -> command.add(folder.toString()));
+    static List<String> of(Netns host, List<Path> directories) {
+        var command = new ArrayList<>(List.of("bash", "-c", SNAPSHOT_SCRIPT, host.name()));
+        directories.forEach(directory -> command.add(directory.toString()));
         var lines = Exec.run(host.command(command), "").out().lines().sorted().toList();
         assertThat(lines)
                 .anyMatch(line -> line.startsWith("link: eth0"))
@@ -52,9 +55,7 @@ final class HostState {
         return lines;
     }
 
-    /**
-     * Returns the added lines with the prefix "+ " and the removed lines with the prefix "- ".
-     */
+    /** Returns the added lines with the prefix "+ " and the removed lines with the prefix "- ". */
     static List<String> difference(List<String> before, List<String> after) {
         return Stream.concat(
                         after.stream()

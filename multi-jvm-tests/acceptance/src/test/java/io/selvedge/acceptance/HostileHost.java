@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.time.Duration;
 import java.util.List;
@@ -22,36 +22,37 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Base class for tests that interfere with the hosts of the demo lab in the way that other software on a host might. The tests run in the order of their names. Requires root.
+ * Base class for tests that interfere with the hosts of the demo lab in the way that other software
+ * on a host might. The tests run in the order of their names. Requires root.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
 @ExtendWith(ResetAfterFailure.class)
 abstract class HostileHost {
     /**
-     * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes and tests share two cores.
+     * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes
+     * and tests share two cores.
      */
-    static final Duration HEALED = Duration.ofSeconds(15);
+    static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
 
-    static final Duration SOON = Duration.ofSeconds(30);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     LabUnderTest fabric;
 
     /**
-     * The number of cleartext packets counted so far. A test that causes cleartext packets on purpose updates this field.
+     * The number of cleartext packets counted so far. A test that causes cleartext packets on
+     * purpose updates this field.
      */
-    long inClear;
+    long expectedCleartextPackets;
 
-    /**
-     * Returns the name of the lab.
-     */
-    abstract String name();
+    /** Returns the name of the lab. */
+    abstract String labName();
 
     @BeforeAll
     void up() {
-        fabric = LabUnderTest.up(name());
-        inClear = 0;
+        fabric = LabUnderTest.up(labName());
+        expectedCleartextPackets = 0;
     }
 
     @AfterAll
@@ -60,30 +61,30 @@ abstract class HostileHost {
     }
 
     @BeforeEach
-    void calm() {
-        fabric.awaitCalm();
+    void awaitStable() {
+        fabric.awaitStable();
     }
 
     @AfterEach
-    void nothingWentInClearText() {
-        long before = inClear;
-        inClear = fabric.clearTextPackets();
-        assertThat(inClear).as("cleartext packets").isEqualTo(before);
+    void assertNoNewCleartextPackets() {
+        long before = expectedCleartextPackets;
+        expectedCleartextPackets = fabric.clearTextPackets();
+        assertThat(expectedCleartextPackets).as("cleartext packets").isEqualTo(before);
     }
 
-    void assertSaid(String node, String words) {
-        assertThat(Await.until(SOON, () -> faults(node).anyMatch(it -> it.contains(words))))
-                .as(() -> "a fault containing '" + words + "' among " + faults(node).toList())
+    void assertFaultReported(String node, String expected) {
+        assertThat(Await.until(TIMEOUT, () -> faults(node).anyMatch(it -> it.contains(expected))))
+                .as(() -> "a fault containing '" + expected + "' among " + faults(node).toList())
                 .isTrue();
     }
 
-    void assertAnswers(String from, String address) {
-        assertThat(Await.until(SOON.multipliedBy(2), () -> answers(from, address)))
+    void assertPingSucceeds(String from, String address) {
+        assertThat(Await.until(TIMEOUT.multipliedBy(2), () -> pingSucceeds(from, address)))
                 .as("%s answers %s", address, from)
                 .isTrue();
     }
 
-    boolean answers(String from, String address) {
+    boolean pingSucceeds(String from, String address) {
         return succeeds(from, "ping", "-c1", "-W1", address);
     }
 
@@ -102,11 +103,11 @@ abstract class HostileHost {
         return tunnel == null ? "no tunnel status yet" : tunnel.fault();
     }
 
-    NodeAnswer.Tunnel tunnel(String node, String peer) {
+    NodeStatusReply.Tunnel tunnel(String node, String peer) {
         return Objects.requireNonNull(fabric.status(node).tunnel(peer));
     }
 
-    double since(long start) {
+    double secondsSince(long start) {
         return (System.nanoTime() - start) / 1e9;
     }
 
@@ -114,21 +115,22 @@ abstract class HostileHost {
         return run("edge1", command);
     }
 
-    String run(String where, String command) {
-        return fabric.run(where, command.split(" ", -1));
+    String run(String namespace, String command) {
+        return fabric.run(namespace, command.split(" ", -1));
     }
 
     /**
-     * A change that other software made to a host. Closing it reverts the change, so that a failed test does not affect the next one.
+     * A change that other software made to a host. Closing it reverts the change, so that a failed
+     * test does not affect the next one.
      */
     @FunctionalInterface
-    interface Foreign extends AutoCloseable {
+    interface ForeignChange extends AutoCloseable {
         @Override
         void close();
     }
 
-    Foreign foreign(String where, String command, String undo) {
-        run(where, command);
-        return () -> run(where, undo);
+    ForeignChange applyForeignChange(String namespace, String command, String undo) {
+        run(namespace, command);
+        return () -> run(namespace, undo);
     }
 }

@@ -18,21 +18,23 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests interference with a node by other software on its host, such as network managers, VPNs and daemons. The node must restore its own resources within seconds and report conflicting foreign resources. Requires root.
+ * Tests interference with a node by other software on its host, such as network managers, VPNs and
+ * daemons. The node must restore its own resources within seconds and report conflicting foreign
+ * resources. Requires root.
  */
 @Tag("lab")
 class HostileHostIT extends HostileHost {
-    private static final int DOWNLOAD = 100_000;
+    private static final int DOWNLOAD_BYTES = 100_000;
 
     @Override
-    String name() {
+    String labName() {
         return "hostile";
     }
 
     @Test
-    void aNetworkManagerRemovesRulesAndRoutesItDoesNotKnow() {
+    void healsAfterAllRulesAndRoutesAreFlushed() {
         var before = routing("edge1");
-        heals(
+        assertRecovers(
                 "rules and routes removed",
                 "ip rule flush",
                 "ip rule add priority 32766 lookup main",
@@ -44,11 +46,9 @@ class HostileHostIT extends HostileHost {
         assertRoutes("edge1", before);
     }
 
-    /**
-     * Removes routes and rules one at a time, and then again while the node is stopped.
-     */
+    /** Removes routes and rules one at a time, and then again while the node is stopped. */
     @Test
-    void aNetworkManagerRemovesWhatTheDaemonsLaid() {
+    void healsAfterIkeDaemonRoutesAreRemoved() {
         for (var node : List.of("edge1", "cloud1")) {
             var before = routing(node);
             assertThat(before).anyMatch(line -> line.contains("table 220"));
@@ -62,17 +62,18 @@ class HostileHostIT extends HostileHost {
         run("ip route flush table 221");
         run("ip rule del priority 40000");
         fabric.lab().process("edge1").start();
-        fabric.awaitCalm();
+        fabric.awaitStable();
         assertRoutes("edge1", before);
     }
 
     private void assertRoutes(String node, List<String> expected) {
-        var _ = Await.until(HEALED, () -> routing(node).equals(expected));
+        var _ = Await.until(RECOVERY_TIMEOUT, () -> routing(node).equals(expected));
         assertThat(routing(node)).isEqualTo(expected);
     }
 
     /**
-     * Returns the node's routing rules and routes, without the source addresses that the IKE daemons are free to choose.
+     * Returns the node's routing rules and routes, without the source addresses that the IKE
+     * daemons are free to choose.
      */
     private List<String> routing(String node) {
         return (run(node, "ip rule show") + run(node, "ip -4 route show table all"))
@@ -83,79 +84,95 @@ class HostileHostIT extends HostileHost {
     }
 
     @Test
-    void aTunnelDeviceIsDeleted() {
-        heals("ipsec0 deleted", "ip link del ipsec0");
-        heals("ipsec1 deleted", "ip link del ipsec1");
+    void recoversFromTunnelDeviceDeletion() {
+        assertRecovers("ipsec0 deleted", "ip link del ipsec0");
+        assertRecovers("ipsec1 deleted", "ip link del ipsec1");
         run("cloud1", "ip link del ipsec0");
-        heals("the connector's ipsec0 deleted");
+        assertRecovers("the connector's ipsec0 deleted");
     }
 
-    /**
-     * Installs the routing rules of wg-quick(8), which would send pod traffic to the uplink.
-     */
+    /** Installs the routing rules of wg-quick(8), which would send pod traffic to the uplink. */
     @Test
-    void aVpnTakesAllAndAFirewallIsReloaded() {
-        var way = "ip route %s " + run("ip route show default").strip() + " table 51820";
-        var all = "ip rule %s not fwmark 51820 table 51820";
-        var near = "ip rule %s table main suppress_prefixlength 0";
-        try (var _ = foreign("edge1", way.formatted("add"), way.formatted("del"));
-                var _ = foreign("edge1", all.formatted("add"), all.formatted("del"))) {
-            heals("a VPN captures all traffic");
-            try (var talk = fabric.ping("edge1", "edge4")) {
-                LabUnderTest.untilAnswered(List.of(talk), SOON);
-                heals("nftables ruleset flushed", "nft flush ruleset");
-                assertThat(Await.until(HEALED, () -> run("nft list tables").contains("selvedge\n")))
+    void recoversFromVpnDefaultRouteAndFirewallFlush() {
+        var defaultRoute = "ip route %s " + run("ip route show default").strip() + " table 51820";
+        var catchAllRule = "ip rule %s not fwmark 51820 table 51820";
+        var mainTableRule = "ip rule %s table main suppress_prefixlength 0";
+        try (var _ =
+                        applyForeignChange(
+                                "edge1",
+                                defaultRoute.formatted("add"),
+                                defaultRoute.formatted("del"));
+                var _ =
+                        applyForeignChange(
+                                "edge1",
+                                catchAllRule.formatted("add"),
+                                catchAllRule.formatted("del"))) {
+            assertRecovers("a VPN captures all traffic");
+            try (var pinger = fabric.ping("edge1", "edge4")) {
+                LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
+                assertRecovers("nftables ruleset flushed", "nft flush ruleset");
+                assertThat(
+                                Await.until(
+                                        RECOVERY_TIMEOUT,
+                                        () -> run("nft list tables").contains("selvedge\n")))
                         .isTrue();
             }
-            try (var _ = foreign("edge1", near.formatted("add"), near.formatted("del"))) {
-                heals("a VPN rule consults the main table first");
+            try (var _ =
+                    applyForeignChange(
+                            "edge1",
+                            mainTableRule.formatted("add"),
+                            mainTableRule.formatted("del"))) {
+                assertRecovers("a VPN rule consults the main table first");
             }
         }
     }
 
     @Test
-    void forwardingIsSwitchedOff() {
-        heals("ip_forward off", "sysctl -qw net.ipv4.ip_forward=0");
+    void recoversWhenIpForwardingIsDisabled() {
+        assertRecovers("ip_forward off", "sysctl -qw net.ipv4.ip_forward=0");
         for (var device : List.of("cni0", "ipsec0", "ipsec1")) {
-            heals(
+            assertRecovers(
                     "forwarding off on " + device,
                     "sysctl -qw net.ipv4.conf.%s.forwarding=0".formatted(device));
         }
     }
 
     @Test
-    void theBridgeLosesItsAddress() {
-        heals(
+    void restoresLostBridgeAddress() {
+        assertRecovers(
                 "bridge address replaced",
                 "ip address flush dev cni0",
                 "ip address add 10.42.7.1/24 dev cni0");
     }
 
     @Test
-    void theBridgeIsDeletedUnderItsPods() {
-        heals("bridge deleted", "ip link del cni0");
+    void restoresDeletedBridge() {
+        assertRecovers("bridge deleted", "ip link del cni0");
     }
 
-    /**
-     * The frozen daemons are never resumed, so the node must replace them.
-     */
+    /** The frozen daemons are never resumed, so the node must replace them. */
     @Test
-    void anIkeDaemonHangs() throws IOException {
+    void recoversWhenIkeDaemonHangs() throws IOException {
         for (var name : List.of("charon", "direct")) {
             var frozen = fabric.daemon("edge1", name);
-            heals(name + " frozen", "kill -STOP " + frozen.pid());
-            assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s has exited", name).isTrue();
+            assertRecovers(name + " frozen", "kill -STOP " + frozen.pid());
+            assertThat(Await.within(RECOVERY_TIMEOUT, () -> !frozen.isAlive()))
+                    .as("%s has exited", name)
+                    .isTrue();
         }
         var both = List.of(fabric.daemon("edge1", "charon"), fabric.daemon("edge1", "direct"));
-        heals(
+        assertRecovers(
                 "both frozen",
                 "kill -STOP %d %d".formatted(both.getFirst().pid(), both.getLast().pid()));
-        assertThat(Await.within(HEALED, () -> both.stream().noneMatch(ProcessHandle::isAlive)))
+        assertThat(
+                        Await.within(
+                                RECOVERY_TIMEOUT,
+                                () -> both.stream().noneMatch(ProcessHandle::isAlive)))
                 .isTrue();
     }
 
     @Test
-    void theListenerToTheKernelIsStopped() {
+    void toleratesFrozenIpMonitor() {
         var monitor =
                 run("ip netns pids " + fabric.lab().netns("edge1").name())
                         .lines()
@@ -164,90 +181,97 @@ class HostileHostIT extends HostileHost {
                                 each.info().commandLine().orElse("").contains("ip -o monitor"))
                         .findFirst()
                         .orElseThrow();
-        heals("ip monitor stopped", "kill -STOP " + monitor.pid(), "ip link set ipsec0 down");
-        assertThat(Await.until(HEALED, () -> !monitor.isAlive())).isTrue();
+        assertRecovers(
+                "ip monitor stopped", "kill -STOP " + monitor.pid(), "ip link set ipsec0 down");
+        assertThat(Await.until(RECOVERY_TIMEOUT, () -> !monitor.isAlive())).isTrue();
     }
 
     /**
-     * Deletes two files in a row to show that they are recreated sooner than by the periodic resync.
+     * Deletes two files in a row to show that they are recreated sooner than by the periodic
+     * resync.
      */
     @Test
-    void ourFilesAreDeleted() throws IOException {
+    void recreatesDeletedConfigurationFiles() throws IOException {
         var node = fabric.lab().files().resolve("nodes/edge1");
         for (var name : List.of("cni/net.d/10-selvedge.conflist", "data/boot.nft")) {
             var file = node.resolve(name);
             var before = Files.readString(file);
             Files.delete(file);
-            assertThat(Await.until(HEALED, () -> Files.exists(file))).as(name).isTrue();
+            assertThat(Await.until(RECOVERY_TIMEOUT, () -> Files.exists(file))).as(name).isTrue();
             assertThat(file).hasContent(before);
         }
     }
 
     /**
-     * With such a route, from a VPN for example, probes still succeed but half of the peer's pods are unreachable.
+     * With such a route, from a VPN for example, probes still succeed but half of the peer's pods
+     * are unreachable.
      */
     @Test
-    void somebodyElsesRouteLeadsPodsAway() {
+    void reportsForeignRouteThatDivertsPodTraffic() {
         try (var _ =
-                foreign(
+                applyForeignChange(
                         "edge1",
                         "ip route add 10.244.4.128/26 dev eth0 table 219",
                         "ip route del 10.244.4.128/26 table 219")) {
-            assertSaid("edge1", "10.244.4.128/26");
+            assertFaultReported("edge1", "10.244.4.128/26");
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }
 
     /**
-     * Adds a device such as Docker's bridge with an address that the node also has. The JDK then cannot leave a multicast group on that device.
+     * Adds a device such as Docker's bridge with an address that the node also has. The JDK then
+     * cannot leave a multicast group on that device.
      */
     @Test
-    void somebodyElsesDeviceComesAndGoes() {
+    void reportsForeignDeviceWithAddressInPodCidr() {
         try (var _ =
-                foreign("edge1", "ip link add docker0 up type bridge", "ip link del docker0")) {
+                applyForeignChange(
+                        "edge1", "ip link add docker0 up type bridge", "ip link del docker0")) {
             run("ip address add 10.244.1.1/24 dev docker0");
-            assertSaid("edge1", "10.244.1.0/24");
+            assertFaultReported("edge1", "10.244.1.0/24");
         }
-        assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell()))
+        assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy()))
                 .as(() -> faults("edge1").toList().toString())
                 .isTrue();
     }
 
     /**
-     * A site may also number its hosts from 10.0.0.0/8. Both those hosts and the cloud must stay reachable.
+     * A site may also number its hosts from 10.0.0.0/8. Both those hosts and the cloud must stay
+     * reachable.
      */
     @Test
-    void theLanLiesInTheClusterCidr() {
+    void toleratesClusterCidrThatOverlapsLan() {
         var address = "ip address %s 10.244.77.%d/24 dev %s";
         try (var _ =
-                        foreign(
+                        applyForeignChange(
                                 "edge1",
                                 address.formatted("add", 2, "eth0"),
                                 address.formatted("del", 2, "eth0"));
                 var _ =
-                        foreign(
+                        applyForeignChange(
                                 "box-plant-a",
                                 address.formatted("add", 1, "lan"),
                                 address.formatted("del", 1, "lan"))) {
-            assertSaid("edge1", "10.244.77");
+            assertFaultReported("edge1", "10.244.77");
             for (var from : List.of("edge1", "edge1-a")) {
-                assertAnswers(from, "10.244.77.1");
+                assertPingSucceeds(from, "10.244.77.1");
             }
-            assertThat(answers("edge1-a", fabric.lab().podAddress("cloud1-a"))).isTrue();
+            assertThat(pingSucceeds("edge1-a", fabric.lab().podAddress("cloud1-a"))).isTrue();
         } finally {
             // Packets of the LAN are counted as cleartext, because their addresses are in the
             // cluster CIDR.
-            inClear = fabric.clearTextPackets();
+            expectedCleartextPackets = fabric.clearTextPackets();
         }
     }
 
     /**
-     * A carrier-grade NAT assigns customer addresses from the same prefix that the fabric has chosen.
+     * A carrier-grade NAT assigns customer addresses from the same prefix that the fabric has
+     * chosen.
      */
     @Test
-    void theUplinkLiesInTheFabricCidr() {
-        var own = fabric.lab().fabric().member("edge3").fabricAddress();
-        var carrier = own.replaceFirst("\\d+\\.\\d+$", "200.");
+    void toleratesUplinkInsideFabricCidr() {
+        var fabricAddress = fabric.lab().fabric().member("edge3").fabricAddress();
+        var carrier = fabricAddress.replaceFirst("\\d+\\.\\d+$", "200.");
         var edge = fabric.lab().netns("edge3");
         var modem = "ip link add modem type veth peer name wwan0 netns " + edge.name();
         var nat =
@@ -256,8 +280,8 @@ class HostileHostIT extends HostileHost {
                 add chain ip carrier out { type nat hook postrouting priority srcnat - 1; }
                 add rule ip carrier out iifname modem masquerade
                 """;
-        try (var _ = foreign("wan", modem, "ip link del modem");
-                var _ = foreign("wan", "nft " + nat, "nft delete table ip carrier")) {
+        try (var _ = applyForeignChange("wan", modem, "ip link del modem");
+                var _ = applyForeignChange("wan", "nft " + nat, "nft delete table ip carrier")) {
             fabric.lab()
                     .netns("wan")
                     .ip(
@@ -271,48 +295,51 @@ class HostileHostIT extends HostileHost {
                             "route replace default via %s1 dev wwan0".formatted(carrier),
                             "link set eth0 down"));
 
-            assertSaid("edge3", carrier + "0/24");
-            assertAnswers("edge3", carrier + "1");
-            assertAnswers("edge3-a", fabric.lab().podAddress("cloud1-a"));
+            assertFaultReported("edge3", carrier + "0/24");
+            assertPingSucceeds("edge3", carrier + "1");
+            assertPingSucceeds("edge3-a", fabric.lab().podAddress("cloud1-a"));
         } finally {
             edge.ip(List.of("link set eth0 up", "route replace default via 192.168.60.1"));
-            inClear = fabric.clearTextPackets(); // The uplink's own packets are counted as
-                                                 // cleartext too.
+            expectedCleartextPackets =
+                    fabric.clearTextPackets(); // The uplink's own packets are counted as
+            // cleartext too.
         }
     }
 
     @Test
-    void aNodeIsGivenAnotherPodCidr(@TempDir Path folder) throws IOException {
+    void reachesNewPodAfterPodCidrChanges(@TempDir Path directory) throws IOException {
         var nodes = LabUnderTest.examples().resolve("nodes.yaml");
         var renumbered = Files.readString(nodes).replace("10.244.3.0/24", "10.244.33.0/24");
         try {
-            renumber(Files.writeString(folder.resolve("nodes.yaml"), renumbered), "10.244.33.");
+            renumber(Files.writeString(directory.resolve("nodes.yaml"), renumbered), "10.244.33.");
         } finally {
             renumber(nodes, "10.244.3.");
         }
     }
 
     /**
-     * Applies the new pod CIDR, then checks that the old pod is reported and that a new pod is reachable.
+     * Applies the new pod CIDR, then checks that the old pod is reported and that a new pod is
+     * reachable.
      */
     private void renumber(Path nodes, String range) {
-        var former = fabric.lab().podAddress("edge3-a");
+        var oldAddress = fabric.lab().podAddress("edge3-a");
         fabric.lab().applyManifests(nodes);
-        assertSaid("edge3", former);
-        fabric.lab().mishaps().restart("edge3-a", null, true);
+        assertFaultReported("edge3", oldAddress);
+        fabric.lab().faultInjector().restart("edge3-a", null, true);
         assertThat(fabric.lab().podAddress("edge3-a")).startsWith(range);
-        assertAnswers("cloud1-a", fabric.lab().podAddress("edge3-a"));
+        assertPingSucceeds("cloud1-a", fabric.lab().podAddress("edge3-a"));
     }
 
     /**
-     * No router sends an ICMP error. The node must discover the path MTU, report it, and stop sending larger packets.
+     * No router sends an ICMP error. The node must discover the path MTU, report it, and stop
+     * sending larger packets.
      */
     @Test
-    void aPathTakesOnlySmallPackets() throws IOException {
-        try (var _ = hole("wan");
-                var _ = hole("box-plant-a");
-                var _ = hole("box-edge4");
-                var _ = hole("box-cloud")) {
+    void recoversFromPathMtuBlackHole() throws IOException {
+        try (var _ = dropLargePackets("wan");
+                var _ = dropLargePackets("box-plant-a");
+                var _ = dropLargePackets("box-edge4");
+                var _ = dropLargePackets("box-cloud")) {
             restart(); // Otherwise the next path MTU search is minutes away.
             assertThat(
                             Await.until(
@@ -324,18 +351,19 @@ class HostileHostIT extends HostileHost {
                     .containsPattern("10.244.4.0/24 .* mtu 12\\d\\d");
             assertThat(download())
                     .as("download from a peer that may not know the path MTU yet")
-                    .hasSize(DOWNLOAD);
+                    .hasSize(DOWNLOAD_BYTES);
         } finally {
             restart();
         }
     }
 
-    /**
-     * Downloads data over TCP from the pod of edge4 to the pod of edge1.
-     */
+    /** Downloads data over TCP from the pod of edge4 to the pod of edge1. */
     private String download() throws IOException {
         var serve =
-                List.of("socat", "TCP-LISTEN:9000,reuseaddr", "SYSTEM:yes | head -c " + DOWNLOAD);
+                List.of(
+                        "socat",
+                        "TCP-LISTEN:9000,reuseaddr",
+                        "SYSTEM:yes | head -c " + DOWNLOAD_BYTES);
         var server = new ProcessBuilder(fabric.lab().netns("edge4-a").command(serve)).start();
         try {
             var from =
@@ -347,14 +375,14 @@ class HostileHostIT extends HostileHost {
         }
     }
 
-    private Foreign hole(String router) {
+    private ForeignChange dropLargePackets(String router) {
         var rules =
                 """
                 add table inet hole
                 add chain inet hole sizes { type filter hook forward priority 0; }
                 add rule inet hole sizes meta length > 1300 drop
                 """;
-        return foreign(router, "nft " + rules, "nft delete table inet hole");
+        return applyForeignChange(router, "nft " + rules, "nft delete table inet hole");
     }
 
     private void restart() throws IOException {
@@ -363,33 +391,39 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * The container runtime starts pods before the node agent. Until the agent runs, only the firewall that the boot unit loads protects the host.
+     * The container runtime starts pods before the node agent. Until the agent runs, only the
+     * firewall that the boot unit loads protects the host.
      */
     @Test
-    void aMachineBootsClosed() {
-        fabric.lab().mishaps().switchOff("edge1");
-        fabric.lab().mishaps().switchOnPods("edge1", false);
+    void blocksCleartextAtBootUntilAgentStarts() {
+        fabric.lab().faultInjector().powerOff("edge1");
+        fabric.lab().faultInjector().powerOnWithoutNode("edge1", false);
 
         try (var toCloud = fabric.ping("edge1", "cloud1");
                 var toEdge = fabric.ping("edge1", "edge4")) {
-            Await.pass(Duration.ofSeconds(2));
+            Await.sleep(Duration.ofSeconds(2));
             long counted = fabric.clearTextPackets();
             long started = System.nanoTime();
             fabric.lab().process("edge1").start();
-            assertThat(counted).as("cleartext packets before the node agent starts").isEqualTo(inClear);
-            LabUnderTest.untilAnswered(List.of(toCloud, toEdge), SOON);
-            fabric.figure("pods answer %.1f s after the node agent started at boot".formatted(since(started)));
+            assertThat(counted)
+                    .as("cleartext packets before the node agent starts")
+                    .isEqualTo(expectedCleartextPackets);
+            LabUnderTest.awaitAnswered(List.of(toCloud, toEdge), TIMEOUT);
+            fabric.logMeasurement(
+                    "pods answer %.1f s after the node agent started at boot"
+                            .formatted(secondsSince(started)));
         }
     }
 
     /**
-     * Must run last, and so have the last name in alphabetical order: afterwards edge1 sends cleartext like any other host.
+     * Must run last, and so have the last name in alphabetical order: afterwards edge1 sends
+     * cleartext like any other host.
      */
     @Test
-    void uninstallingLeavesNoTrace() throws IOException, InterruptedException {
+    void uninstallLeavesNoTrace() throws IOException, InterruptedException {
         fabric.lab().process("edge1").kill();
         var files = fabric.lab().files().resolve("nodes/edge1");
-        var said =
+        var uninstall =
                 ForkedSelvedge.start(
                         List.of("nsenter", "--net=" + Path.of("/run/netns", netns())),
                         files.resolve("uninstall.log"),
@@ -397,23 +431,21 @@ class HostileHostIT extends HostileHost {
                         "uninstall",
                         "--config",
                         files.resolve("node.conf").toString());
-        assertThat(said.process().waitFor()).as(said.said()).isZero();
+        assertThat(uninstall.process().waitFor()).as(uninstall.readOutput()).isZero();
         assertThat(run("nft list tables")).isEmpty();
         assertThat(run("ip rule").lines())
                 .allMatch(rule -> rule.matches("\\d+:\tfrom all lookup (local|main|default)"));
         assertThat(run("ip route show table all proto 83")).isEmpty();
         assertThat(run("ip -br link")).doesNotContain("selvedge", "ipsec", "cni0").contains("eth0");
         assertThat(files.resolve("cni/net.d")).isEmptyDirectory();
-        inClear = fabric.clearTextPackets();
+        expectedCleartextPackets = fabric.clearTextPackets();
     }
 
     private String netns() {
         return fabric.lab().netns("edge1").name();
     }
 
-    /**
-     * Kills the JVM and the given IKE daemons without a clean shutdown.
-     */
+    /** Kills the JVM and the given IKE daemons without a clean shutdown. */
     private void powerOff(String node, String... daemons) throws IOException {
         fabric.lab().process(node).kill();
         for (var name : daemons) {
@@ -424,31 +456,32 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * Another IKE daemon bound the ports first at boot. The node must take them over when that daemon exits.
+     * Another IKE daemon bound the ports first at boot. The node must take them over when that
+     * daemon exits.
      */
     @ParameterizedTest
     @CsvSource({"edge1, charon direct", "cloud1, charon"})
-    void thePortsOfIkeAreTaken(String node, String daemons) throws IOException {
+    void toleratesIkePortsBoundByAnotherProcess(String node, String daemons) throws IOException {
         powerOff(node, daemons.split(" ", -1));
-        var thief = hold(node, 500, 4500);
+        var portOwner = bindUdpPorts(node, 500, 4500);
         try {
             fabric.lab().process(node).start();
-            assertSaid(node, "UDP port");
-            assertThat(faults(node)).anyMatch(it -> it.contains("process " + thief.pid()));
-            assertAnswers(
+            assertFaultReported(node, "UDP port");
+            assertThat(faults(node)).anyMatch(it -> it.contains("process " + portOwner.pid()));
+            assertPingSucceeds(
                     "edge1-a",
                     fabric.lab().podAddress(node.equals("edge1") ? "cloud1-a" : "edge4-a"));
         } finally {
-            thief.destroyForcibly();
+            portOwner.destroyForcibly();
         }
         long freed = System.nanoTime();
-        fabric.awaitCalm();
-        fabric.figure(
+        fabric.awaitStable();
+        fabric.logMeasurement(
                 "IKE ports released on %s: all paths optimal after %.1f s"
-                        .formatted(node, since(freed)));
+                        .formatted(node, secondsSince(freed)));
     }
 
-    private Process hold(String node, int... ports) throws IOException {
+    private Process bindUdpPorts(String node, int... ports) throws IOException {
         var sockets = new StringBuilder("use IO::Socket::INET; my @held;");
         for (int port : ports) {
             sockets.append(
@@ -460,16 +493,17 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * Runs the commands on edge1, and asserts that its pod reaches the cloud and another edge again.
+     * Runs the commands on edge1, and asserts that its pod reaches the cloud and another edge
+     * again.
      */
-    private void heals(String what, String... commands) {
+    private void assertRecovers(String label, String... commands) {
         Stream.of(commands).forEach(this::run);
         long done = System.nanoTime();
         try (var toCloud = fabric.ping("edge1", "cloud1");
                 var toEdge = fabric.ping("edge1", "edge4")) {
-            LabUnderTest.untilAnswered(List.of(toCloud, toEdge), HEALED);
+            LabUnderTest.awaitAnswered(List.of(toCloud, toEdge), RECOVERY_TIMEOUT);
         }
-        fabric.figure("%s: recovered after %.1f s".formatted(what, since(done)));
-        fabric.awaitCalm();
+        fabric.logMeasurement("%s: recovered after %.1f s".formatted(label, secondsSince(done)));
+        fabric.awaitStable();
     }
 }

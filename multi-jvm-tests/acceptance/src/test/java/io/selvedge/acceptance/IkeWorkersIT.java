@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Cut;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,20 +26,21 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests two connectors that distribute their tunnels over IKE worker daemons, with two edges that can reach each other only through a relay.
+ * Tests two connectors that distribute their tunnels over IKE worker daemons, with two edges that
+ * can reach each other only through a relay.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class IkeWorkersIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
     private static final List<String> CONNECTORS = List.of("cloud1", "cloud2");
-    private static final String MAIN = "ipsec0";
-    private static final String WORKER = "ipsec[1-8]";
+    private static final String MAIN_DEVICE = "ipsec0";
+    private static final String WORKER_DEVICE = "ipsec[1-8]";
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     private LabUnderTest fabric;
 
@@ -57,66 +58,66 @@ class IkeWorkersIT {
 
     @Test
     @Order(1)
-    void edgesMoveToTheirWorkers() throws IOException {
-        awaitCarried(MAIN, MAIN);
+    void movesEdgesToWorkersWhenEnabled() throws IOException {
+        awaitRoutedThrough(MAIN_DEVICE, MAIN_DEVICE);
         try (var pinger = fabric.ping("edge1", "edge2")) {
             enableWorkers();
-            fabric.figure("workers enabled: " + LabUnderTest.stop(pinger));
+            fabric.logMeasurement("workers enabled: " + LabUnderTest.stop(pinger));
         }
         assertThat(device("cloud1", "edge1")).isNotEqualTo(device("cloud1", "edge2"));
     }
 
     @Test
     @Order(2)
-    void oneThatDiesIsReplacedAndAllOutliveTheirNode() throws IOException {
+    void replacesKilledWorkerAndKeepsItWhenAgentRestarts() throws IOException {
         enableWorkers();
         var name = device("cloud2", "edge1").replace("ipsec", "ike-");
-        var dead = fabric.daemon("cloud2", name);
-        dead.destroyForcibly();
-        until("the killed worker is replaced", () -> fabric.isReplaced(dead, "cloud2", name));
-        awaitCarried(WORKER, WORKER);
+        var killed = fabric.daemon("cloud2", name);
+        killed.destroyForcibly();
+        until("the killed worker is replaced", () -> fabric.isReplaced(killed, "cloud2", name));
+        awaitRoutedThrough(WORKER_DEVICE, WORKER_DEVICE);
 
         var successor = fabric.daemon("cloud2", name);
         fabric.lab().process("cloud2").kill();
         fabric.lab().process("cloud2").start();
-        awaitCarried(WORKER, WORKER);
+        awaitRoutedThrough(WORKER_DEVICE, WORKER_DEVICE);
         assertThat(fabric.daemon("cloud2", name)).isEqualTo(successor);
     }
 
     @Test
     @Order(3)
-    void anEdgeWhoseFirewallHidesThemTakesTheMainDaemonsMeanwhile() throws IOException {
+    void fallsBackToMainDaemonWhileWorkerPortsAreBlocked() throws IOException {
         enableWorkers();
         fabric.run(
                 "edge1",
                 "nft",
                 "table inet strict { chain each { type filter hook input priority -10; udp sport 4511-4518 drop; }; }");
         try {
-            awaitCarried(MAIN, WORKER);
+            awaitRoutedThrough(MAIN_DEVICE, WORKER_DEVICE);
         } finally {
             fabric.run("edge1", "nft", "delete table inet strict");
         }
-        awaitCarried(WORKER, WORKER);
+        awaitRoutedThrough(WORKER_DEVICE, WORKER_DEVICE);
     }
 
     @Test
     @Order(4)
-    void switchedOffTheyLeaveNothingAndStrandNobodyWhoWasAway() throws IOException {
+    void removesDisabledWorkersAndReconnectsOfflineEdge() throws IOException {
         enableWorkers();
-        fabric.lab().cut(Cut.of("edge2", null));
+        fabric.lab().cut(NetworkCut.of("edge2", null));
         fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
         until("all workers are removed", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
         fabric.lab().healAll();
 
-        awaitCarried(MAIN, MAIN);
+        awaitRoutedThrough(MAIN_DEVICE, MAIN_DEVICE);
         assertThat(CONNECTORS).allMatch(this::hasNoWorker);
     }
 
     /** Enables the workers if they are disabled, and waits until both edges use them. */
     private void enableWorkers() throws IOException {
         var text = Files.readString(EXAMPLE.resolve("fabric.yaml")) + "  connectorWorkers: true\n";
-        fabric.lab().applyManifests(Files.writeString(folder.resolve("fabric.yaml"), text));
-        awaitCarried(WORKER, WORKER);
+        fabric.lab().applyManifests(Files.writeString(directory.resolve("fabric.yaml"), text));
+        awaitRoutedThrough(WORKER_DEVICE, WORKER_DEVICE);
     }
 
     private boolean hasNoWorker(String connector) {
@@ -126,9 +127,10 @@ class IkeWorkersIT {
     }
 
     /**
-     * Waits until both connectors route to edge1 and edge2 through devices that match the two patterns, and the pods of the edges reach each other.
+     * Waits until both connectors route to edge1 and edge2 through devices that match the two
+     * patterns, and the pods of the edges reach each other.
      */
-    private void awaitCarried(String first, String second) {
+    private void awaitRoutedThrough(String first, String second) {
         until(
                 "edge1 is routed through %s and edge2 through %s".formatted(first, second),
                 () ->
@@ -136,17 +138,18 @@ class IkeWorkersIT {
                                         .allMatch(each ->
                                                 device(each, "edge1").matches(first)
                                                         && device(each, "edge2").matches(second))
-                                && fabric.lab().notCarrying().isEmpty()
+                                && fabric.lab().unhealthyNodes().isEmpty()
                                 && Stream.of("edge1", "edge2")
                                         .allMatch(edge ->
-                                                fabric.status(edge).isOnItsBestConnector()));
+                                                fabric.status(edge).usesPreferredConnector()));
         try (var pinger = fabric.ping("edge1", "edge2")) {
-            LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
+            LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
         }
     }
 
     /**
-     * Returns the device through which the connector routes to the edge's pod, or an empty string if there is no route.
+     * Returns the device through which the connector routes to the edge's pod, or an empty string
+     * if there is no route.
      */
     private String device(String connector, String edge) {
         return fabric.run(
@@ -165,9 +168,9 @@ class IkeWorkersIT {
                 .orElse("");
     }
 
-    private void until(String what, BooleanSupplier holds) {
-        assertThat(Await.until(PATIENCE, holds))
-                .as(() -> what + "\n" + fabric.lab().snapshot().table())
+    private void until(String description, BooleanSupplier condition) {
+        assertThat(Await.until(TIMEOUT, condition))
+                .as(() -> description + "\n" + fabric.lab().snapshot().table())
                 .isTrue();
     }
 }

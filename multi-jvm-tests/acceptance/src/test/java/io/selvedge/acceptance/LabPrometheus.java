@@ -17,7 +17,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A real Prometheus server that scrapes all nodes of a lab. It evaluates the shipped alerting rules without their {@code for} clauses, so alerts fire immediately.
+ * A real Prometheus server that scrapes all nodes of a lab. It evaluates the shipped alerting rules
+ * without their {@code for} clauses, so alerts fire immediately.
  */
 final class LabPrometheus implements AutoCloseable {
     static final Path MONITORING = LabUnderTest.checkout().resolve("deploy/chart/monitoring");
@@ -26,7 +27,7 @@ final class LabPrometheus implements AutoCloseable {
     private final Process process;
     private final int port;
 
-    LabPrometheus(LabUnderTest fabric, Path folder) throws IOException {
+    LabPrometheus(LabUnderTest fabric, Path directory) throws IOException {
         var loopback = InetAddress.getLoopbackAddress();
         nodes = HttpServer.create(new InetSocketAddress(loopback, 0), 0);
         nodes.setExecutor(task -> Thread.ofVirtual().start(task));
@@ -35,7 +36,7 @@ final class LabPrometheus implements AutoCloseable {
                 exchange -> {
                     try (exchange) {
                         var text =
-                                fabric.ask(
+                                fabric.query(
                                                 exchange.getRequestURI().getPath().substring(1),
                                                 "metrics")
                                         .getBytes(StandardCharsets.UTF_8);
@@ -45,7 +46,7 @@ final class LabPrometheus implements AutoCloseable {
                 });
         nodes.start();
         Files.writeString(
-                folder.resolve("rules.yaml"),
+                directory.resolve("rules.yaml"),
                 Files.readString(MONITORING.resolve("alerts.yaml"))
                         .replaceAll("(?m)^ +for: .*\n", ""));
         var targets =
@@ -55,7 +56,7 @@ final class LabPrometheus implements AutoCloseable {
                                         .formatted(nodes.getAddress().getPort(), node.name()))
                         .toList();
         Files.writeString(
-                folder.resolve("prometheus.yml"),
+                directory.resolve("prometheus.yml"),
                 """
                 global: { scrape_interval: 2s, evaluation_interval: 1s }
                 rule_files: [rules.yaml]
@@ -71,14 +72,15 @@ final class LabPrometheus implements AutoCloseable {
                                 "--config.file=prometheus.yml",
                                 "--storage.tsdb.path=data",
                                 "--web.listen-address=127.0.0.1:" + port)
-                        .directory(folder.toFile())
+                        .directory(directory.toFile())
                         .redirectErrorStream(true)
-                        .redirectOutput(folder.resolve("log").toFile())
+                        .redirectOutput(directory.resolve("log").toFile())
                         .start();
     }
 
     /**
-     * Returns the current result of a PromQL expression. Throws {@link IOException} if the expression is invalid.
+     * Returns the current result of a PromQL expression. Throws {@link IOException} if the
+     * expression is invalid.
      */
     JsonNode query(String expression) throws IOException {
         var url =
@@ -92,9 +94,7 @@ final class LabPrometheus implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the firing alerts, each in the form {@code ALERT NODE}.
-     */
+    /** Returns the firing alerts, each in the form {@code ALERT NODE}. */
     List<String> firing() throws IOException {
         return query("ALERTS")
                 .valueStream()

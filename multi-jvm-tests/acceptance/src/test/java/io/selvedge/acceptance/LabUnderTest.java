@@ -7,10 +7,10 @@ import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,15 +28,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A running lab, by default the demo fabric, with helper methods to manipulate and query it from tests. Not thread-safe.
+ * A running lab, by default the demo fabric, with helper methods to manipulate and query it from
+ * tests. Not thread-safe.
  */
 final class LabUnderTest implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(150);
+    private static final Duration TIMEOUT = Duration.ofSeconds(150);
 
-    /**
-     * The best path for each pair of edges that share a Community and can connect directly.
-     */
-    private static final Map<List<String>, String> DIRECT =
+    /** The best path for each pair of edges that share a Community and can connect directly. */
+    private static final Map<List<String>, String> BEST_PATHS =
             Map.of(
                     List.of("edge1", "edge2"), "lan",
                     List.of("edge1", "edge4"), "direct",
@@ -45,14 +44,14 @@ final class LabUnderTest implements AutoCloseable {
 
     private final LabSession session;
     private Lab lab;
-    private final Progress progress;
-    private final NameWatch names;
+    private final ProgressPrinter progress;
+    private final DnsMonitor dnsMonitor;
 
-    private LabUnderTest(LabSession session, Lab lab, Progress progress) {
+    private LabUnderTest(LabSession session, Lab lab, ProgressPrinter progress) {
         this.session = session;
         this.lab = lab;
         this.progress = progress;
-        this.names = new NameWatch(lab);
+        this.dnsMonitor = new DnsMonitor(lab);
     }
 
     static LabUnderTest up(String name) {
@@ -63,12 +62,12 @@ final class LabUnderTest implements AutoCloseable {
         return up(name, manifests, _ -> {});
     }
 
-    static LabUnderTest up(String name, Path manifests, Consumer<Lab> untouched) {
-        var progress = new Progress(System.out);
-        var session = LabSession.of(name, progress).showingUntouched(untouched);
+    static LabUnderTest up(String name, Path manifests, Consumer<Lab> beforeInstall) {
+        var progress = new ProgressPrinter(System.out);
+        var session = LabSession.of(name, progress).withBeforeInstall(beforeInstall);
         session.down();
         return new LabUnderTest(
-                session, session.up(manifests, (_, _) -> List.of(), PATIENCE), progress);
+                session, session.up(manifests, (_, _) -> List.of(), TIMEOUT), progress);
     }
 
     static Path checkout() {
@@ -83,60 +82,60 @@ final class LabUnderTest implements AutoCloseable {
         return lab;
     }
 
-    NameWatch names() {
-        return names;
+    DnsMonitor dnsMonitor() {
+        return dnsMonitor;
     }
 
-    /**
-     * Reloads the lab after a command has added or removed a host.
-     */
-    void look() {
-        lab = lab.anew();
+    /** Reloads the lab after a command has added or removed a host. */
+    void reload() {
+        lab = lab.reload();
     }
 
-    /**
-     * Prints a measurement to the test log.
-     */
-    void figure(String text) {
+    /** Prints a measurement to the test log. */
+    void logMeasurement(String text) {
         progress.print("FIGURE " + text);
     }
 
     /**
-     * Heals all network cuts, applies the demo manifests, and waits until all nodes are healthy and use their best paths.
+     * Heals all network cuts, applies the demo manifests, and waits until all nodes are healthy and
+     * use their best paths.
      */
-    void calm() {
+    void resetAndAwaitStable() {
         lab.healAll();
         for (var file : List.of("communities.yaml", "nodes.yaml")) {
             lab.applyManifests(examples().resolve(file));
         }
-        awaitCalm();
+        awaitStable();
     }
 
-    void awaitCalm() {
-        if (!Await.until(PATIENCE, () -> restless().isEmpty())) {
-            throw new AssertionError("the lab is not stable after %s: %s".formatted(PATIENCE, restless()));
+    void awaitStable() {
+        if (!Await.until(TIMEOUT, () -> instabilities().isEmpty())) {
+            throw new AssertionError(
+                    "the lab is not stable after %s: %s".formatted(TIMEOUT, instabilities()));
         }
     }
 
     /**
      * Returns the unhealthy nodes and the suboptimal paths, or an empty list if the lab is stable.
      */
-    List<String> restless() {
-        var why = new ArrayList<String>();
-        lab.notCarrying().forEach((node, said) -> why.add(node + ": " + said));
-        DIRECT.forEach((pair, best) -> {
-            for (var ends : List.of(pair, pair.reversed())) {
-                var path = path(ends.getFirst(), ends.getLast());
+    List<String> instabilities() {
+        var reasons = new ArrayList<String>();
+        lab.unhealthyNodes().forEach((node, reason) -> reasons.add(node + ": " + reason));
+        BEST_PATHS.forEach((pair, best) -> {
+            for (var direction : List.of(pair, pair.reversed())) {
+                var path = path(direction.getFirst(), direction.getLast());
                 if (!path.equals(best)) {
-                    why.add("the path of %s is %s, expected %s".formatted(ends, path, best));
+                    reasons.add(
+                            "the path of %s is %s, expected %s".formatted(direction, path, best));
                 }
             }
         });
-        return why;
+        return reasons;
     }
 
     /**
-     * Returns the path to a peer as the node reports it, or "none" if the node does not respond or has no tunnel to the peer.
+     * Returns the path to a peer as the node reports it, or "none" if the node does not respond or
+     * has no tunnel to the peer.
      */
     String path(String node, String peer) {
         var status = lab.status(node);
@@ -144,22 +143,23 @@ final class LabUnderTest implements AutoCloseable {
         return tunnel == null ? "none" : tunnel.path();
     }
 
-    NodeAnswer status(String node) {
-        return lab.answer(node);
+    NodeStatusReply status(String node) {
+        return lab.requireStatus(node);
     }
 
-    List<NodeAnswer> statuses() {
+    List<NodeStatusReply> statuses() {
         return lab.topology().nodes().stream().map(node -> status(node.name())).toList();
     }
 
-    private List<NodeAnswer> answering() {
+    private List<NodeStatusReply> availableStatuses() {
         return lab.topology().nodes().stream()
                 .flatMap(node -> Stream.ofNullable(lab.status(node.name())))
                 .toList();
     }
 
     /**
-     * Returns the operation count and the cause of the last operation for every driver of every node, counted since the node started.
+     * Returns the operation count and the cause of the last operation for every driver of every
+     * node, counted since the node started.
      */
     SortedMap<String, String> operations() {
         var all = new TreeMap<String, String>();
@@ -174,18 +174,19 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     /**
-     * Waits until all nodes are members of the Akka cluster, so that the cloud node can query them. On an overloaded host, edges join up to two minutes after their tunnels are established.
+     * Waits until all nodes are members of the Akka cluster, so that the cloud node can query them.
+     * On an overloaded host, edges join up to two minutes after their tunnels are established.
      */
-    void awaitClusterPlane() {
+    void awaitAkkaCluster() {
         long all = lab.topology().nodes().size();
-        if (!Await.until(PATIENCE, () -> membersUp().getOrDefault("cloud1", 0L) == all)) {
-            throw new AssertionError("not all Akka cluster members are Up after %s: %s".formatted(PATIENCE, membersUp()));
+        if (!Await.until(TIMEOUT, () -> membersUp().getOrDefault("cloud1", 0L) == all)) {
+            throw new AssertionError(
+                    "not all Akka cluster members are Up after %s: %s"
+                            .formatted(TIMEOUT, membersUp()));
         }
     }
 
-    /**
-     * Returns, for each node, the number of Akka cluster members that the node sees as Up.
-     */
+    /** Returns, for each node, the number of Akka cluster members that the node sees as Up. */
     SortedMap<String, Long> membersUp() {
         var up = new TreeMap<String, Long>();
         for (var status : statuses()) {
@@ -194,8 +195,8 @@ final class LabUnderTest implements AutoCloseable {
                     status.node(),
                     members instanceof List<?> list
                             ? list.stream()
-                                    .filter(one ->
-                                            one instanceof Map<?, ?> member
+                                    .filter(entry ->
+                                            entry instanceof Map<?, ?> member
                                                     && "Up".equals(member.get("status")))
                                     .count()
                             : 0L);
@@ -203,17 +204,13 @@ final class LabUnderTest implements AutoCloseable {
         return up;
     }
 
-    /**
-     * Starts pinging from the pod of one node to the pod of another node.
-     */
+    /** Starts pinging from the pod of one node to the pod of another node. */
     Pinger ping(String from, String to) {
         return Pinger.start(
                 from + "->" + to, lab.netns(from + "-a"), null, lab.podAddress(to + "-a"));
     }
 
-    /**
-     * Starts pinging from the fabric address of one node to the fabric address of another node.
-     */
+    /** Starts pinging from the fabric address of one node to the fabric address of another node. */
     Pinger pingFabric(String from, String to) {
         return Pinger.start(from + "=>" + to, lab.netns(from), fabric(from), fabric(to));
     }
@@ -227,16 +224,19 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     /**
-     * Stops the pingers and asserts that no ping was lost. The failure message includes each node's drop counters and last log lines.
+     * Stops the pingers and asserts that no ping was lost. The failure message includes each node's
+     * drop counters and last log lines.
      */
     void assertNothingLost(List<Pinger> pingers) {
         var reports = Pinger.stop(pingers);
         if (reports.stream().allMatch(report -> report.lostAt().isEmpty())) {
             return;
         }
-        var told = new StringBuilder("pings were lost (checked at %s): %s".formatted(Instant.now(), reports));
-        for (var node : answering()) {
-            told.append("\n%s dropped %s".formatted(node.node(), node.document().get("drops")));
+        var message =
+                new StringBuilder(
+                        "pings were lost (checked at %s): %s".formatted(Instant.now(), reports));
+        for (var node : availableStatuses()) {
+            message.append("\n%s dropped %s".formatted(node.node(), node.document().get("drops")));
             log(node.node())
                     .lines()
                     .filter(line -> line.contains(" i.s."))
@@ -244,24 +244,25 @@ final class LabUnderTest implements AutoCloseable {
                     .reversed()
                     .stream()
                     .limit(4)
-                    .forEach(line -> told.append("\n  ").append("%.200s".formatted(line)));
+                    .forEach(line -> message.append("\n  ").append("%.200s".formatted(line)));
         }
-        throw new AssertionError(told);
+        throw new AssertionError(message);
     }
 
     /**
-     * Waits until none of the pingers gets a reply for one second, and returns the time until that second started.
+     * Waits until none of the pingers gets a reply for one second, and returns the time until that
+     * second started.
      */
-    static Duration untilSilent(List<Pinger> pingers, Duration patience) {
+    static Duration awaitUnanswered(List<Pinger> pingers, Duration timeout) {
         long start = System.nanoTime();
-        while (System.nanoTime() - start < patience.toNanos()) {
+        while (System.nanoTime() - start < timeout.toNanos()) {
             long now = System.nanoTime();
-            var sent = pingers.stream().map(Pinger::highest).toList();
+            var sent = pingers.stream().map(Pinger::highestSequence).toList();
             if (!Await.within(Duration.ofSeconds(1), () -> anyAnswered(pingers, sent))) {
                 return Duration.ofNanos(now - start);
             }
         }
-        throw new AssertionError("pings are still answered after " + patience);
+        throw new AssertionError("pings are still answered after " + timeout);
     }
 
     private static boolean anyAnswered(List<Pinger> pingers, List<Integer> sent) {
@@ -274,48 +275,46 @@ final class LabUnderTest implements AutoCloseable {
         return false;
     }
 
-    /**
-     * Waits until every pinger gets a reply to a new ping, and returns the time that this took.
-     */
-    static Duration untilAnswered(List<Pinger> pingers, Duration patience) {
+    /** Waits until every pinger gets a reply to a new ping, and returns the time that this took. */
+    static Duration awaitAnswered(List<Pinger> pingers, Duration timeout) {
         long start = System.nanoTime();
-        var sent = pingers.stream().map(Pinger::highest).toList();
-        var silent = new ArrayList<Pinger>();
+        var sent = pingers.stream().map(Pinger::highestSequence).toList();
+        var unanswered = new ArrayList<Pinger>();
         boolean answered =
                 Await.until(
-                        patience,
+                        timeout,
                         () -> {
-                            silent.clear();
+                            unanswered.clear();
                             for (int i = 0; i < pingers.size(); i++) {
                                 if (!pingers.get(i).answeredAfter(sent.get(i))) {
-                                    silent.add(pingers.get(i));
+                                    unanswered.add(pingers.get(i));
                                 }
                             }
-                            return silent.isEmpty();
+                            return unanswered.isEmpty();
                         });
         if (!answered) {
-            throw new AssertionError("pings are still unanswered after " + patience + ": " + silent);
+            throw new AssertionError(
+                    "pings are still unanswered after " + timeout + ": " + unanswered);
         }
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
     /**
-     * Runs a command on a node or in a pod and returns its output. Fails the test if the command fails.
+     * Runs a command on a node or in a pod and returns its output. Fails the test if the command
+     * fails.
      */
-    String run(String where, String... command) {
-        var result = Exec.run(lab.netns(where).command(List.of(command)), "");
+    String run(String namespace, String... command) {
+        var result = Exec.run(lab.netns(namespace).command(List.of(command)), "");
         if (result.code() != 0) {
             throw new AssertionError(String.join(" ", command) + ": " + result.err());
         }
         return result.out();
     }
 
-    /**
-     * Sends a request line to the node's Unix socket and returns the response.
-     */
-    String ask(String node, String line) throws IOException {
-        var client = new LineClient(data(node).resolve("node.sock"), PATIENCE);
-        return new String(client.ask(line), StandardCharsets.UTF_8);
+    /** Sends a request line to the node's Unix socket and returns the response. */
+    String query(String node, String line) throws IOException {
+        var client = new LineClient(data(node).resolve("node.sock"), TIMEOUT);
+        return new String(client.request(line), StandardCharsets.UTF_8);
     }
 
     /**
@@ -326,9 +325,7 @@ final class LabUnderTest implements AutoCloseable {
         return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
-    /**
-     * Returns whether a new process has replaced the node's IKE daemon that died.
-     */
+    /** Returns whether a new process has replaced the node's IKE daemon that died. */
     boolean isReplaced(ProcessHandle dead, String node, String name) {
         try {
             var now = daemon(node, name);
@@ -353,7 +350,7 @@ final class LabUnderTest implements AutoCloseable {
     @Override
     public void close() {
         try {
-            figure("%d DNS responses, all correct".formatted(names.end()));
+            logMeasurement("%d DNS responses, all correct".formatted(dnsMonitor.stop()));
         } finally {
             session.down();
         }

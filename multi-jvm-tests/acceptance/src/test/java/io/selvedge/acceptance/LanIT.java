@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Cut;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.LabTopology;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.lab.Pinger;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -32,25 +32,26 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a sequence of events at one site. First a host is added and then revoked as if stolen. Next the certificates expire and their CA is replaced. Finally the site loses its uplink and power and restarts with new addresses, so that two edges with a stored Community must find each other over the LAN alone. Requires root.
+ * Tests a sequence of events at one site. First a host is added and then revoked as if stolen. Next
+ * the certificates expire and their CA is replaced. Finally the site loses its uplink and power and
+ * restarts with new addresses, so that two edges with a stored Community must find each other over
+ * the LAN alone. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class LanIT {
-    private static final Duration SOON = Duration.ofSeconds(60);
-    private static final Duration PROMISED = Duration.ofSeconds(30);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration GUARANTEED_RECOVERY_TIME = Duration.ofSeconds(30);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(2);
 
-    /**
-     * The old and the new address of each edge at the site.
-     */
-    private static final Map<String, List<String>> MOVES =
+    /** The old and the new address of each edge at the site. */
+    private static final Map<String, List<String>> ADDRESS_CHANGES =
             Map.of(
                     "edge1", List.of("192.168.50.11", "192.168.50.21"),
                     "edge2", List.of("192.168.50.12", "192.168.50.22"));
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
@@ -58,14 +59,14 @@ class LanIT {
     @BeforeAll
     static void up() {
         fabric = LabUnderTest.up("lan");
-        fabric.calm();
+        fabric.resetAndAwaitStable();
     }
 
     @AfterAll
     static void down() {
-        try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
-            assertThat(ended.log("edge1"))
+        try (var lab = fabric) {
+            assertThat(lab.clearTextPackets()).as("cleartext packets during all tests").isZero();
+            assertThat(lab.log("edge1"))
                     .as("the JVM reports no errors about its options")
                     .doesNotContain("[error]");
         }
@@ -73,25 +74,29 @@ class LanIT {
 
     @Test
     @Order(1)
-    void aMachineIsAddedAndRevokedWhileItIsAway() throws IOException, InterruptedException {
-        long began = System.nanoTime();
+    void locksOutHostThatWasRevokedWhileOffline() throws IOException, InterruptedException {
+        long start = System.nanoTime();
         assertThat(selvedge("lab", "add", "edge5", "--site", "plant-a", "--community", "line-1"))
                 .contains("edge5 is a node, and its pods reach all that they may");
-        fabric.figure("host added in %.1f s".formatted(since(began)));
-        fabric.look();
-        var friends = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
-        LabUnderTest.untilAnswered(friends, SOON);
-        friends.forEach(Pinger::close);
+        fabric.logMeasurement("host added in %.1f s".formatted(secondsSince(start)));
+        fabric.reload();
+        var communityPings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
+        LabUnderTest.awaitAnswered(communityPings, TIMEOUT);
+        communityPings.forEach(Pinger::close);
 
-        fabric.lab().cut(Cut.of("edge5", null));
+        fabric.lab().cut(NetworkCut.of("edge5", null));
         assertThat(selvedge("revoke", "edge5")).contains("of edge5 is revoked");
-        assertThat(Await.until(SOON, () -> peersOf("edge5").isEmpty())).isTrue();
+        assertThat(Await.until(TIMEOUT, () -> peersOf("edge5").isEmpty())).isTrue();
         fabric.lab().healAll();
         var pings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
         fabric.lab().process("edge5").kill();
         fabric.lab().process("edge5").start();
-        assertThat(Await.until(PROMISED, () -> fabric.lab().status("edge5") != null)).isTrue();
-        Await.pass(Duration.ofSeconds(4));
+        assertThat(
+                        Await.until(
+                                GUARANTEED_RECOVERY_TIME,
+                                () -> fabric.lab().status("edge5") != null))
+                .isTrue();
+        Await.sleep(Duration.ofSeconds(4));
         assertThat(Pinger.stop(pings))
                 .allSatisfy(report -> assertThat(report.lost()).isEqualTo(report.sent()));
         assertThat(peersOf("edge5")).as("nodes with a tunnel to the revoked node").isEmpty();
@@ -101,22 +106,21 @@ class LanIT {
                 .doesNotContain("edge5");
 
         assertThat(selvedge("lab", "remove", "edge5")).contains("edge5 is gone");
-        fabric.look();
-        fabric.calm();
+        fabric.reload();
+        fabric.resetAndAwaitStable();
     }
 
     private String selvedge(String... command) throws IOException, InterruptedException {
-        var words = new ArrayList<>(List.of(command));
-        words.addAll(List.of("--lab", fabric.lab().name()));
-        var forked = ForkedSelvedge.start(folder.resolve("output"), words.toArray(String[]::new));
+        var arguments = new ArrayList<>(List.of(command));
+        arguments.addAll(List.of("--lab", fabric.lab().name()));
+        var forked =
+                ForkedSelvedge.start(directory.resolve("output"), arguments.toArray(String[]::new));
         assertThat(forked.process().waitFor(150, TimeUnit.SECONDS)).isTrue();
-        assertThat(forked.process().exitValue()).as(forked.said()).isZero();
-        return forked.said();
+        assertThat(forked.process().exitValue()).as(forked.readOutput()).isZero();
+        return forked.readOutput();
     }
 
-    /**
-     * Returns the nodes that have a tunnel to the given peer.
-     */
+    /** Returns the nodes that have a tunnel to the given peer. */
     private static List<String> peersOf(String peer) {
         return fabric.lab().topology().nodes().stream()
                 .map(LabTopology.Node::name)
@@ -124,12 +128,10 @@ class LanIT {
                 .toList();
     }
 
-    /**
-     * Uses certificates that are valid for 20 seconds.
-     */
+    /** Uses certificates that are valid for 20 seconds. */
     @Test
     @Order(2)
-    void certificatesAndTheirCaAreReplacedUnderPing() throws IOException, InterruptedException {
+    void renewsCertificatesAndCaWithoutPacketLoss() throws IOException, InterruptedException {
         var lab = fabric.lab();
         Files.writeString(
                 LabSession.authorityConfig(lab.name()),
@@ -138,79 +140,88 @@ class LanIT {
         lab.process("cloud1").kill();
         lab.process("cloud1").start();
         var renewed = lab.files().resolve("nodes/edge1/enrolment/node.crt");
-        await().atMost(PATIENCE).until(() -> Files.exists(renewed));
-        fabric.calm();
+        await().atMost(LONG_TIMEOUT).until(() -> Files.exists(renewed));
+        fabric.resetAndAwaitStable();
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge3", "cloud1"));
-        lab.cut(Cut.of("plant-a", null));
-        await().atMost(PATIENCE)
-                .until(() -> fabric.ask("edge1", "status").contains("certificate ran out"));
+        lab.cut(NetworkCut.of("plant-a", null));
+        await().atMost(LONG_TIMEOUT)
+                .until(() -> fabric.query("edge1", "status").contains("certificate ran out"));
         lab.healAll();
         long healed = System.nanoTime();
-        await().atMost(PATIENCE)
-                .until(() -> !fabric.ask("edge1", "status").contains("certificate ran out"));
-        fabric.figure(
+        await().atMost(LONG_TIMEOUT)
+                .until(() -> !fabric.query("edge1", "status").contains("certificate ran out"));
+        fabric.logMeasurement(
                 "expired certificate renewed %.1f s after the cut was healed"
-                        .formatted(since(healed)));
+                        .formatted(secondsSince(healed)));
 
         assertThat(selvedge("authority", "rollover")).contains("believe no other");
-        fabric.ask("edge1", "restart-cluster");
+        fabric.query("edge1", "restart-cluster");
         var before = Files.readString(renewed);
         await("the certificate is renewed over a new connection")
-                .atMost(PATIENCE)
+                .atMost(LONG_TIMEOUT)
                 .until(() -> !Files.readString(renewed).equals(before));
         assertThat(Pinger.stop(pings)).allSatisfy(report -> assertThat(report.lost()).isZero());
     }
 
     @Test
     @Order(3)
-    void neighboursMeetAtNewAddressesByAnnouncementsAlone() throws IOException {
-        fabric.lab().cut(Cut.of("plant-a", null));
-        for (var edge : MOVES.keySet()) {
+    void findsNeighborsAtNewAddressesByLanAnnouncements() throws IOException {
+        fabric.lab().cut(NetworkCut.of("plant-a", null));
+        for (var edge : ADDRESS_CHANGES.keySet()) {
             powerOff(edge);
-            move(edge);
+            changeAddress(edge);
         }
-        deafen();
-        MOVES.keySet().forEach(edge -> fabric.lab().process(edge).start());
+        blockAnnouncements();
+        ADDRESS_CHANGES.keySet().forEach(edge -> fabric.lab().process(edge).start());
         long started = System.nanoTime();
-        assertThat(Await.until(PROMISED, LanIT::bothAnswer)).isTrue();
-        assertThat(Await.within(Duration.ofSeconds(3), LanIT::met))
+        assertThat(Await.until(GUARANTEED_RECOVERY_TIME, LanIT::bothAnswer)).isTrue();
+        assertThat(Await.within(Duration.ofSeconds(3), LanIT::areConnectedOverLan))
                 .as("the edges connected while announcements were blocked")
                 .isFalse();
 
         fabric.run("box-plant-a", "nft", "delete", "table", "bridge", "blocked");
-        long heard = System.nanoTime();
+        long unblocked = System.nanoTime();
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge2", "edge1"));
-        assertThat(Await.until(PROMISED, LanIT::met)).as("the edges connected over the LAN").isTrue();
-        LabUnderTest.untilAnswered(pings, PROMISED);
-        fabric.figure(
-                ("isolated site: pods connected %.1f s after announcements were" + " unblocked, %.1f s after").formatted(since(heard), since(started)) + " the start (guarantee: 30 s)");
-        assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(PROMISED);
+        assertThat(Await.until(GUARANTEED_RECOVERY_TIME, LanIT::areConnectedOverLan))
+                .as("the edges connected over the LAN")
+                .isTrue();
+        LabUnderTest.awaitAnswered(pings, GUARANTEED_RECOVERY_TIME);
+        fabric.logMeasurement(
+                ("isolated site: pods connected %.1f s after announcements were"
+                                        + " unblocked, %.1f s after")
+                                .formatted(secondsSince(unblocked), secondsSince(started))
+                        + " the start (guarantee: 30 s)");
+        assertThat(Duration.ofNanos(System.nanoTime() - started))
+                .isLessThan(GUARANTEED_RECOVERY_TIME);
         pings.forEach(Pinger::close);
-        theyKnowWhereTheOtherIs();
+        assertEdgesKnowNewAddresses();
     }
 
-    private static void theyKnowWhereTheOtherIs() {
-        assertThat(Await.until(SOON, () -> held("edge1").equals(held("edge2"))))
-                .as("%s and %s", held("edge1"), held("edge2"))
+    private static void assertEdgesKnowNewAddresses() {
+        assertThat(Await.until(TIMEOUT, () -> scopeDigests("edge1").equals(scopeDigests("edge2"))))
+                .as("%s and %s", scopeDigests("edge1"), scopeDigests("edge2"))
                 .isTrue();
         // IKE SAs that were initiated to the old addresses are deleted shortly afterwards.
-        assertThat(Await.until(SOON, () -> MOVES.values().stream().allMatch(LanIT::isKnownAnew)))
-                .as(associations("edge1"))
+        assertThat(
+                        Await.until(
+                                TIMEOUT,
+                                () ->
+                                        ADDRESS_CHANGES.values().stream()
+                                                .allMatch(LanIT::usesOnlyNewAddress)))
+                .as(listSas("edge1"))
                 .isTrue();
     }
 
-    private static boolean isKnownAnew(List<String> addresses) {
-        var known = associations("edge1");
+    private static boolean usesOnlyNewAddress(List<String> addresses) {
+        var known = listSas("edge1");
         return known.contains(addresses.getLast()) && !known.contains(addresses.getFirst());
     }
 
     private static boolean bothAnswer() {
-        return MOVES.keySet().stream().noneMatch(edge -> held(edge).isEmpty());
+        return ADDRESS_CHANGES.keySet().stream().noneMatch(edge -> scopeDigests(edge).isEmpty());
     }
 
-    /**
-     * Kills the JVM and the IKE daemons without a clean shutdown.
-     */
+    /** Kills the JVM and the IKE daemons without a clean shutdown. */
     private static void powerOff(String edge) throws IOException {
         fabric.lab().process(edge).kill();
         for (var daemon : List.of("charon", "direct")) {
@@ -220,8 +231,8 @@ class LanIT {
         }
     }
 
-    private static void move(String edge) {
-        var addresses = MOVES.getOrDefault(edge, List.of());
+    private static void changeAddress(String edge) {
+        var addresses = ADDRESS_CHANGES.getOrDefault(edge, List.of());
         ip(edge, "address del %s/24 dev eth0".formatted(addresses.getFirst()));
         ip(edge, "address add %s/24 dev eth0".formatted(addresses.getLast()));
         ip(edge, "route add default via 192.168.50.1");
@@ -231,10 +242,8 @@ class LanIT {
         fabric.run(node, ("ip " + arguments).split(" "));
     }
 
-    /**
-     * Makes the site's switch drop LAN announcements until the nftables table is deleted.
-     */
-    private static void deafen() {
+    /** Makes the site's switch drop LAN announcements until the nftables table is deleted. */
+    private static void blockAnnouncements() {
         for (var line :
                 List.of(
                         "add table bridge blocked",
@@ -244,33 +253,35 @@ class LanIT {
         }
     }
 
-    private static boolean met() {
+    private static boolean areConnectedOverLan() {
         return fabric.path("edge1", "edge2").equals("lan")
                 && fabric.path("edge2", "edge1").equals("lan");
     }
 
     /**
-     * Returns the digests of the per-node scopes that an edge stores, or an empty map if the edge does not respond.
+     * Returns the digests of the per-node scopes that an edge stores, or an empty map if the edge
+     * does not respond.
      */
-    private static Map<String, String> held(String edge) {
-        var held = new TreeMap<String, String>();
+    private static Map<String, String> scopeDigests(String edge) {
+        var scopeDigests = new TreeMap<String, String>();
         var status = fabric.lab().status(edge);
         if (status != null && status.document().get("digests") instanceof Map<?, ?> digests) {
-            digests.forEach((scope, digest) -> held.put(scope.toString(), digest.toString()));
+            digests.forEach(
+                    (scope, digest) -> scopeDigests.put(scope.toString(), digest.toString()));
         }
-        held.keySet().removeIf(scope -> !scope.startsWith("node:"));
-        return held;
+        scopeDigests.keySet().removeIf(scope -> !scope.startsWith("node:"));
+        return scopeDigests;
     }
 
     /**
      * Returns the listing of the IKE SAs of an edge's direct tunnels, including their addresses.
      */
-    private static String associations(String edge) {
+    private static String listSas(String edge) {
         var vici = fabric.lab().files().resolve("nodes/%s/data/direct/charon.vici".formatted(edge));
         return fabric.run(edge, "swanctl", "--list-sas", "--uri", "unix://" + vici);
     }
 
-    private static double since(long start) {
+    private static double secondsSince(long start) {
         return (System.nanoTime() - start) / 1e9;
     }
 }

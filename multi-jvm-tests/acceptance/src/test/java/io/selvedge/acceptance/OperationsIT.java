@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.devtools.DevTools;
-import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.Jvm;
+import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.testkit.ResetAfterFailure;
@@ -50,16 +50,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.w3c.dom.Element;
 
 /**
- * Tests the operational tools on a fabric of plain hosts: inspection commands, support bundles, alerts and uninstalling. Requires root.
+ * Tests the operational tools on a fabric of plain hosts: inspection commands, support bundles,
+ * alerts and uninstalling. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class OperationsIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Map<String, List<String>> BEFORE = new HashMap<>();
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Map<String, List<String>> ORIGINAL_STATES = new HashMap<>();
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
     private static LabUnderTest fabric;
 
     @BeforeAll
@@ -72,8 +73,9 @@ class OperationsIT {
                                 lab.topology()
                                         .nodes()
                                         .forEach(node ->
-                                                BEFORE.put(node.name(), state(lab, node.name()))));
-        fabric.awaitCalm();
+                                                ORIGINAL_STATES.put(
+                                                        node.name(), state(lab, node.name()))));
+        fabric.awaitStable();
     }
 
     @AfterAll
@@ -83,59 +85,61 @@ class OperationsIT {
 
     @Test
     @Order(1)
-    void commandsTellWhatFabctlDid() throws Exception {
+    void providesEquivalentsOfFabctlCommands() throws Exception {
         assertThat(
                         JsonSchemas.violations(
                                 "cluster-info.schema.json",
-                                on("cloud1", "cluster-info", "-o", "json")))
+                                runOnNode("cloud1", "cluster-info", "-o", "json")))
                 .isEmpty();
         // The audit projection reads the journal asynchronously, and reports from edges arrive
         // later still.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> {
-                    var picture = picture();
-                    assertThat(picture.getElementsByTagName("circle").getLength()).isEqualTo(5);
-                    assertThat(picture.getTextContent())
+                    var topologySvg = topologySvg();
+                    assertThat(topologySvg.getElementsByTagName("circle").getLength()).isEqualTo(5);
+                    assertThat(topologySvg.getTextContent())
                             .contains("edge3, edge4: ")
                             .doesNotContain("edge1, edge3");
                 });
 
-        attempt("edge2-a", "ping -c20 -i0.01 -W1 " + fabric.lab().podAddress("edge3-a"));
-        await().atMost(PATIENCE)
+        runIgnoringFailure("edge2-a", "ping -c20 -i0.01 -W1 " + fabric.lab().podAddress("edge3-a"));
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(on("cloud1", "status"))
-                                .as("the status shows the packets that the filter of" + " edge2 dropped")
+                        assertThat(runOnNode("cloud1", "status"))
+                                .as(
+                                        "the status shows the packets that the filter of"
+                                                + " edge2 dropped")
                                 .containsPattern("edge2 +carries +\\d{2,} "));
 
         var config = "--config=" + files("edge1").resolve("node.conf");
         assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
                 .contains("ESTABLISHED", "edge2")
                 .doesNotContain("cloud1");
-        var certificates = on("edge1", "cert", "view", "-o", "json");
+        var certificates = runOnNode("edge1", "cert", "view", "-o", "json");
         assertThat(JsonSchemas.violations("certificates.schema.json", certificates)).isEmpty();
         assertThat(certificates).contains(fabric.lab().fabric().member("edge1").fabricAddress());
-        assertThat(on("edge1", "cert", "verify")).contains("edge1", "is valid");
-        var strangers =
+        assertThat(runOnNode("edge1", "cert", "verify")).contains("edge1", "is valid");
+        var foreignCa =
                 Files.writeString(
-                        folder.resolve("ca.crt"),
+                        directory.resolve("ca.crt"),
                         CertificateAuthority.create("beijing", Instant.now(), new SecureRandom())
                                 .certificatePem());
-        assertThat(selvedge("edge1", "cert", "verify", config, strangers.toString()).err())
+        assertThat(selvedge("edge1", "cert", "verify", config, foreignCa.toString()).err())
                 .contains("no CA that this node believes");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"cloud1", "edge1"})
     @Order(2)
-    void aSupportBundleHasNoSecretOfTheLab(String node) throws IOException {
+    void supportBundleContainsNoSecrets(String node) throws IOException {
         var log = files(node).resolve("data/charon/charon.log");
         Files.writeString(
                 log,
                 Files.readString(files(node).resolve("enrolment/ike.key")),
                 StandardOpenOption.APPEND);
-        var zip = folder.resolve(node + ".zip").toString();
-        on(node, "support-bundle", "--to", zip);
-        var all = Exec.must(List.of("unzip", "-p", zip), "");
+        var zip = directory.resolve(node + ".zip").toString();
+        runOnNode(node, "support-bundle", "--to", zip);
+        var all = Exec.runOrThrow(List.of("unzip", "-p", zip), "");
         assertThat(all)
                 .contains(
                         "table inet selvedge",
@@ -164,28 +168,28 @@ class OperationsIT {
 
     @Test
     @Order(3)
-    void everyAlertIsSilentUntilItsTroubleComes() throws IOException {
+    void firesEachAlertOnlyAfterItsFault() throws IOException {
         var rules = Files.readString(LabPrometheus.MONITORING.resolve("alerts.yaml"));
         try (var prometheus =
-                new LabPrometheus(fabric, Files.createDirectory(folder.resolve("prometheus")))) {
-            await().atMost(PATIENCE)
+                new LabPrometheus(fabric, Files.createDirectory(directory.resolve("prometheus")))) {
+            await().atMost(TIMEOUT)
                     .ignoreExceptions()
                     .until(() ->
                             prometheus.query("count_over_time(selvedge_records[1m]) > 2").size()
                                     == 5);
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(prometheus.firing()).isEmpty());
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(prometheus.firing()).isEmpty());
 
             Files.writeString(files("edge2").resolve("cni/net.d/00-other.conflist"), "{}");
-            fabric.lab().cut(Cut.of("edge3", null));
-            attempt(
+            fabric.lab().cut(NetworkCut.of("edge3", null));
+            runIgnoringFailure(
                     "edge1",
                     "ip route add default via 192.168.50.1 table 99; ip rule add priority 209 to 10.244.4.99 table 99");
-            attempt("edge1-a", "ping -c1 -W1 10.244.4.99");
-            attempt(
+            runIgnoringFailure("edge1-a", "ping -c1 -W1 10.244.4.99");
+            runIgnoringFailure(
                     "edge1-b",
                     "ip address add 10.244.3.99/32 dev eth0; ping -c1 -W1 -I 10.244.3.99 "
                             + fabric.lab().podAddress("cloud1-a"));
-            attempt(
+            runIgnoringFailure(
                     "edge4",
                     "timeout 2 socat -b64 -u /dev/zero UDP-SENDTO:%s:7946,bind=%s"
                             .formatted(address("cloud1"), address("edge4")));
@@ -204,14 +208,14 @@ class OperationsIT {
             fabric.lab().process("edge2").kill();
             expected.add("SelvedgeAgentDown edge2");
             awaitFired(prometheus, fired, expected);
-            assertThat(found("alert: (\\w+)", rules))
+            assertThat(findAll("alert: (\\w+)", rules))
                     .containsExactlyInAnyOrderElementsOf(
                             expected.stream().map(each -> each.split(" ", -1)[0]).toList());
 
             var dashboard =
                     new ObjectMapper()
                             .readTree(LabPrometheus.MONITORING.resolve("dashboard.json").toFile());
-            for (var series : found("(selvedge_\\w+)", rules + dashboard)) {
+            for (var series : findAll("(selvedge_\\w+)", rules + dashboard)) {
                 assertThat(prometheus.query("last_over_time(%s[5m])".formatted(series)))
                         .as(series)
                         .isNotEmpty();
@@ -229,17 +233,17 @@ class OperationsIT {
                         .isNotEmpty();
             }
         }
-        assertThat(found("for: (\\w+)", rules))
+        assertThat(findAll("for: (\\w+)", rules))
                 .as("alerts wait longer than any disruption in the demo lasts")
-                .hasSameSizeAs(found("alert: (\\w+)", rules))
+                .hasSameSizeAs(findAll("alert: (\\w+)", rules))
                 .allMatch(time -> DurationArgument.parse(time).toMinutes() >= 5);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"edge4", "cloud1"})
     @Order(5)
-    void uninstallLeavesAHostAsItWas(String node) {
-        on(node, "node", "install");
+    void uninstallRestoresOriginalHostState(String node) {
+        runOnNode(node, "node", "install");
         assertThat(difference(node))
                 .anyMatch(line -> line.endsWith("selvedge.service"))
                 .anyMatch(line -> line.startsWith("+ sysctl"));
@@ -252,26 +256,27 @@ class OperationsIT {
                                 .err())
                 .contains("the node runs");
         fabric.lab().process(node).kill();
-        on(node, "node", "uninstall");
+        runOnNode(node, "node", "uninstall");
         assertThat(difference(node)).isEmpty();
-        assertThat(on(node, "node", "uninstall")).as("again").contains("stay");
+        assertThat(runOnNode(node, "node", "uninstall")).as("again").contains("stay");
     }
 
     /**
-     * Uninstalls an isolated node that has one killed and one frozen IKE daemon, damaged enrollment files and a missing route.
+     * Uninstalls an isolated node that has one killed and one frozen IKE daemon, damaged enrollment
+     * files and a missing route.
      */
     @Test
     @Order(4)
-    void alsoInTheMiddleOfTrouble() throws IOException {
-        on("edge3", "node", "install");
+    void uninstallRestoresHostOfBrokenNode() throws IOException {
+        runOnNode("edge3", "node", "install");
         fabric.lab().process("edge3").kill();
         fabric.daemon("edge3", "charon").destroyForcibly();
-        attempt(
+        runIgnoringFailure(
                 "edge3",
                 "kill -STOP %d; ip route del unreachable 10.244.0.0/16"
                         .formatted(fabric.daemon("edge3", "direct").pid()));
         Files.writeString(files("edge3").resolve("enrolment/records"), "");
-        on("edge3", "node", "uninstall", "--purge");
+        runOnNode("edge3", "node", "uninstall", "--purge");
         assertThat(difference("edge3")).isEmpty();
         assertThat(List.of("enrolment", "data", "node.conf"))
                 .noneMatch(name -> Files.exists(files("edge3").resolve(name)));
@@ -279,7 +284,7 @@ class OperationsIT {
 
     private static void awaitFired(
             LabPrometheus prometheus, Set<String> fired, List<String> expected) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> {
                     fired.addAll(prometheus.firing());
@@ -287,27 +292,27 @@ class OperationsIT {
                 });
     }
 
-    private static List<String> found(String pattern, String text) {
+    private static List<String> findAll(String pattern, String text) {
         return Pattern.compile(pattern).matcher(text).results().map(each -> each.group(1)).toList();
     }
 
     private static List<String> difference(String node) {
         return HostState.difference(
-                Objects.requireNonNull(BEFORE.get(node)), state(fabric.lab(), node));
+                Objects.requireNonNull(ORIGINAL_STATES.get(node)), state(fabric.lab(), node));
     }
 
     private static List<String> state(Lab lab, String node) {
-        Exec.must(
+        Exec.runOrThrow(
                 List.of(
                         "mkdir",
                         "-p",
-                        folder + "/" + node + "/system",
-                        folder + "/" + node + "/tmpfiles"),
+                        directory + "/" + node + "/system",
+                        directory + "/" + node + "/tmpfiles"),
                 "");
         return HostState.of(
                         lab.netns(node),
                         List.of(
-                                folder.resolve(node),
+                                directory.resolve(node),
                                 lab.files().resolve("nodes/" + node + "/cni"),
                                 Path.of("/run/netns", lab.netns(node).name() + "-probe")))
                 .stream()
@@ -315,19 +320,20 @@ class OperationsIT {
                 .toList();
     }
 
-    private static String on(String node, String... arguments) {
-        var words =
+    private static String runOnNode(String node, String... arguments) {
+        var command =
                 Stream.concat(
                                 Stream.of(arguments),
                                 Stream.of("--config=" + files(node).resolve("node.conf")))
                         .toArray(String[]::new);
-        var result = selvedge(node, words);
+        var result = selvedge(node, command);
         assertThat(result.code()).as(result.err()).isZero();
         return result.out();
     }
 
     /**
-     * Runs a {@code selvedge} command on a node's host, with the systemd and tmpfiles directories bind-mounted from the test directory.
+     * Runs a {@code selvedge} command on a node's host, with the systemd and tmpfiles directories
+     * bind-mounted from the test directory.
      */
     private static Exec.Result selvedge(String node, String... arguments) {
         var command =
@@ -346,13 +352,13 @@ mount --bind $0/system /etc/systemd/system
 mount --bind $0/tmpfiles /etc/tmpfiles.d
 exec "$@"
 """,
-                                folder.resolve(node).toString()));
-        command.addAll(Jvm.of(DevTools.class.getName(), List.of(arguments)));
+                                directory.resolve(node).toString()));
+        command.addAll(JvmCommand.of(DevTools.class.getName(), List.of(arguments)));
         return Exec.run(command, "");
     }
 
-    private static void attempt(String where, String line) {
-        Exec.run(fabric.lab().netns(where).command(List.of("sh", "-c", line)), "");
+    private static void runIgnoringFailure(String namespace, String line) {
+        Exec.run(fabric.lab().netns(namespace).command(List.of("sh", "-c", line)), "");
     }
 
     private static String address(String node) {
@@ -363,8 +369,8 @@ exec "$@"
         return fabric.lab().files().resolve("nodes").resolve(node);
     }
 
-    private Element picture() throws Exception {
-        var svg = on("cloud1", "topology", "--svg").getBytes(StandardCharsets.UTF_8);
+    private Element topologySvg() throws Exception {
+        var svg = runOnNode("cloud1", "topology", "--svg").getBytes(StandardCharsets.UTF_8);
         return DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
                 .parse(new ByteArrayInputStream(svg))

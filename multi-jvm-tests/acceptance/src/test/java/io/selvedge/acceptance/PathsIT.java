@@ -5,11 +5,11 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Cut;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.NodeAnswer;
+import io.selvedge.lab.HostOutage;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.lab.NodeProcess;
-import io.selvedge.lab.Outage;
+import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
@@ -37,7 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests NAT traversal and connector failover while pings are running, with two connectors and an edge behind each type of NAT.
+ * Tests NAT traversal and connector failover while pings are running, with two connectors and an
+ * edge behind each type of NAT.
  */
 @Tag("alone")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -45,39 +46,37 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class PathsIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * The time allowed for a failover, which is well below that of dead peer detection. {@code selvedge bench failover} measures the actual time.
+     * The time allowed for a failover, which is well below that of dead peer detection. {@code
+     * selvedge bench failover} measures the actual time.
      */
-    private static final Duration SOON = Duration.ofSeconds(12);
+    private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(12);
 
     /**
-     * The time for which a connector must be back before it fails again. After a shorter time, edges wait twice as long before they return to it.
+     * The time for which a connector must be back before it fails again. After a shorter time,
+     * edges wait twice as long before they return to it.
      */
-    private static final Duration FORGIVEN = Duration.ofSeconds(7);
+    private static final Duration FLAP_RESET_TIME = Duration.ofSeconds(7);
 
     /**
-     * The maximum number of pings, sent 50 ms apart, that a new tunnel may lose. The connector sends on the new CHILD_SA before the edge has installed it. This is a limit of the product; see "Packet loss when a tunnel is replaced" in docs/paths.md.
+     * The maximum number of pings, sent 50 ms apart, that a new tunnel may lose. The connector
+     * sends on the new CHILD_SA before the edge has installed it. This is a limit of the product;
+     * see "Packet loss when a tunnel is replaced" in docs/paths.md.
      */
     static final int MAX_LOST_PER_NEW_TUNNEL = 4;
 
-    /**
-     * The time after which the carrier-grade NAT has dropped a mapping that is not kept alive.
-     */
-    private static final Duration FORGOTTEN = Duration.ofSeconds(35);
+    /** The time after which the carrier-grade NAT has dropped a mapping that is not kept alive. */
+    private static final Duration NAT_MAPPING_EXPIRY = Duration.ofSeconds(35);
 
-    /**
-     * The TTL of a ping reply that has passed through the two nodes and no relay.
-     */
-    private static final String DIRECT = "ttl=62";
+    /** The TTL of a ping reply that has passed through the two nodes and no relay. */
+    private static final String DIRECT_TTL = "ttl=62";
 
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
-    /**
-     * The pairs of edges whose NAT types allow UDP hole punching; see the example's lab.yaml.
-     */
-    private static final List<String> PUNCHED =
+    /** The pairs of edges whose NAT types allow UDP hole punching; see the example's lab.yaml. */
+    private static final List<String> HOLE_PUNCHED_PAIRS =
             List.of("1-2", "1-5", "2-5", "3-5", "3-6", "3-7", "6-7");
 
     private LabUnderTest fabric;
@@ -96,71 +95,75 @@ class PathsIT {
 
     @BeforeEach
     void startFromStableLab() {
-        awaitCalm();
+        awaitStable();
     }
 
     @Test
     @Order(1)
-    void n5_holesComeAboutWhereTheNatsLetThem() {
-        awaitDirect(PUNCHED);
-        assertThat(way("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
-        assertThat(ping("edge1", "edge2")).contains(DIRECT);
-        assertThat(associations("edge6", "direct"))
-                .as("the edges connect through the public side of their shared NAT" + " (hairpinning)")
+    void punchesHolesWhereNatTypesAllow() {
+        awaitDirect(HOLE_PUNCHED_PAIRS);
+        assertThat(describePath("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
+        assertThat(ping("edge1", "edge2")).contains(DIRECT_TTL);
+        assertThat(listSas("edge6", "direct"))
+                .as(
+                        "the edges connect through the public side of their shared NAT"
+                                + " (hairpinning)")
                 .containsPattern("remote 'edge7' @ \\S+\\[24501]");
-        assertThat(ping("edge6", "edge7")).contains(DIRECT);
+        assertThat(ping("edge6", "edge7")).contains(DIRECT_TTL);
     }
 
     @Test
     @Order(2)
-    void n5_aMappingThatChangesIsPunchedAnew() {
+    void punchesNewHoleWhenNatMappingChanges() {
         remapEdge2(15_500);
     }
 
     @Test
     @Order(2)
-    void n5_aHoleOutlastsTheTimeOutOfItsNatWhileNobodyTalksOrProbes() {
+    void keepsNatMappingAliveWithoutTrafficOrProbes() {
         awaitDirect(List.of("1-2"));
         var ends = List.of(fabric.lab().process("edge1"), fabric.lab().process("edge2"));
         ends.forEach(NodeProcess::kill);
         try {
-            Await.pass(FORGOTTEN);
-            assertThat(ping("edge1", "edge2")).contains(DIRECT);
+            Await.sleep(NAT_MAPPING_EXPIRY);
+            assertThat(ping("edge1", "edge2")).contains(DIRECT_TTL);
         } finally {
             ends.forEach(NodeProcess::start);
         }
     }
 
     @ParameterizedTest
-    @EnumSource(Outage.class)
+    @EnumSource(HostOutage.class)
     @Order(3)
-    void n7_anotherConnectorTakesOverAndTheFirstGetsItsEdgesBack(Outage outage) {
-        var first = carrier("edge1");
+    void failsOverToOtherConnectorAndBack(HostOutage outage) {
+        var first = activeConnector("edge1");
         var other = first.equals("cloud1") ? "cloud2" : "cloud1";
         var pingers = List.of(fabric.ping("edge1", "edge3"), fabric.ping("edge1", other));
         try {
-            LabUnderTest.untilAnswered(pingers, PATIENCE);
-            outage.begin(fabric.lab(), first);
+            LabUnderTest.awaitAnswered(pingers, TIMEOUT);
+            outage.start(fabric.lab(), first);
             try {
                 assertThat(
                                 Await.within(
-                                        SOON,
+                                        FAILOVER_TIMEOUT,
                                         () ->
-                                                carrier("edge1").equals(other)
-                                                        && carrier("edge3").equals(other)))
+                                                activeConnector("edge1").equals(other)
+                                                        && activeConnector("edge3").equals(other)))
                         .as("both edges have failed over from %s", first)
                         .isTrue();
-                LabUnderTest.untilAnswered(pingers, SOON);
-                fabric.figure(outage + ": " + Pinger.stop(pingers));
+                LabUnderTest.awaitAnswered(pingers, FAILOVER_TIMEOUT);
+                fabric.logMeasurement(outage + ": " + Pinger.stop(pingers));
                 pingers = List.of(fabric.ping("edge1", "edge3"), fabric.ping("edge1", other));
             } finally {
                 outage.end(fabric.lab(), first);
             }
-            until("edge1 has returned to its first connector", () -> carrier("edge1").equals(first));
-            awaitCalm();
-            Await.pass(FORGIVEN);
+            until(
+                    "edge1 has returned to its first connector",
+                    () -> activeConnector("edge1").equals(first));
+            awaitStable();
+            Await.sleep(FLAP_RESET_TIME);
             var reports = Pinger.stop(pingers);
-            fabric.figure(outage + ", failback: " + reports);
+            fabric.logMeasurement(outage + ", failback: " + reports);
             assertThat(reports)
                     .allSatisfy(report ->
                             assertThat(report.lostAt())
@@ -173,22 +176,23 @@ class PathsIT {
 
     @Test
     @Order(4)
-    void n7_edgesThatHaveNoConnectorInCommonTalkByBoth() {
+    void relaysThroughTwoConnectorsWhenEdgesShareNone() {
         var lab = fabric.lab();
         try (var relayed = fabric.ping("edge1", "edge3");
-                var behind = fabric.ping("cloud1", "edge1")) {
-            LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
-            lab.cut(Cut.of("edge1", "cloud1"));
-            lab.cut(Cut.of("edge3", "cloud2"));
+                var fromConnector = fabric.ping("cloud1", "edge1")) {
+            LabUnderTest.awaitAnswered(List.of(relayed, fromConnector), FAILOVER_TIMEOUT);
+            lab.cut(NetworkCut.of("edge1", "cloud1"));
+            lab.cut(NetworkCut.of("edge3", "cloud2"));
             assertThat(
                             Await.until(
-                                    SOON,
+                                    FAILOVER_TIMEOUT,
                                     () ->
-                                            carrier("edge1").equals("cloud2")
-                                                    && carrier("edge3").equals("cloud1")))
+                                            activeConnector("edge1").equals("cloud2")
+                                                    && activeConnector("edge3").equals("cloud1")))
                     .isTrue();
-            LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
-            fabric.figure("no common connector: " + Pinger.stop(List.of(relayed, behind)));
+            LabUnderTest.awaitAnswered(List.of(relayed, fromConnector), FAILOVER_TIMEOUT);
+            fabric.logMeasurement(
+                    "no common connector: " + Pinger.stop(List.of(relayed, fromConnector)));
             assertThat(ping("edge1", "edge3")).contains("ttl=60");
         } finally {
             lab.healAll();
@@ -197,8 +201,8 @@ class PathsIT {
 
     @Test
     @Order(4)
-    void n7_aConnectorThatAnswersAndForwardsNothingIsLeft() {
-        var first = carrier("edge1");
+    void failsOverWhenConnectorRespondsButDoesNotForward() {
+        var first = activeConnector("edge1");
         fabric.run(
                 first,
                 "nft",
@@ -210,17 +214,19 @@ class PathsIT {
                             Stream.of("edge1", "edge3")
                                     .noneMatch(edge ->
                                             fabric.status(edge).connectors().contains(first)));
-            LabUnderTest.untilAnswered(List.of(relayed), PATIENCE);
-            fabric.figure("connector stops forwarding: " + Pinger.stop(List.of(relayed)));
+            LabUnderTest.awaitAnswered(List.of(relayed), TIMEOUT);
+            fabric.logMeasurement("connector stops forwarding: " + Pinger.stop(List.of(relayed)));
         } finally {
             fabric.run(first, "nft", "delete table inet strict");
         }
-        until("edge1 has returned to its first connector", () -> carrier("edge1").equals(first));
+        until(
+                "edge1 has returned to its first connector",
+                () -> activeConnector("edge1").equals(first));
     }
 
     @Test
     @Order(5)
-    void n17_whereUdpIsDroppedTunnelsGoByTcpUntilItIsBack() {
+    void fallsBackToTcpWhileUdpIsBlocked() {
         fabric.run(
                 "box-office",
                 "nft",
@@ -230,9 +236,9 @@ class PathsIT {
                     "the tunnels to both connectors use TCP",
                     () ->
                             Stream.of("cloud1", "cloud2")
-                                    .allMatch(
-                                            connector -> way("edge3", connector).contains("tcp")));
-            awaitCalm();
+                                    .allMatch(connector ->
+                                            describePath("edge3", connector).contains("tcp")));
+            awaitStable();
             assertThat(
                             fabric.run(
                                     "edge3-a",
@@ -251,20 +257,20 @@ class PathsIT {
                 () ->
                         Stream.of("cloud1", "cloud2")
                                 .allMatch(connector ->
-                                        way("edge3", connector)
+                                        describePath("edge3", connector)
                                                 .matches("direct( \\(standby\\))?")));
         awaitDirect(List.of("3-4", "3-5", "3-6", "3-7"));
     }
 
     @Test
     @Order(6)
-    void n4_connectorsAreReachedAtAnotherPort(@TempDir Path folder) throws IOException {
-        forward("box-cloud1", 4567, "10.99.1.2");
-        forward("box-cloud2", 4568, "10.99.2.2");
+    void reachesConnectorsAtCustomPorts(@TempDir Path directory) throws IOException {
+        forwardPort("box-cloud1", 4567, "10.99.1.2");
+        forwardPort("box-cloud2", 4568, "10.99.2.2");
         fabric.lab()
                 .applyManifests(
                         Files.writeString(
-                                folder.resolve("fabric.yaml"),
+                                directory.resolve("fabric.yaml"),
                                 Files.readString(EXAMPLE.resolve("fabric.yaml"))
                                                 .replace("10.99.2.2", "'10.99.2.2:4568'")
                                         + "  connectorPort: 4567\n"));
@@ -272,51 +278,55 @@ class PathsIT {
         until(
                 "edge1 uses only the new ports",
                 () -> {
-                    var all = associations("edge1", "charon");
+                    var all = listSas("edge1", "charon");
 
                     return all.contains("10.99.1.2[4567]")
                             && all.contains("10.99.2.2[4568]")
                             && !all.contains("[4500]");
                 });
-        awaitCalm();
+        awaitStable();
     }
 
     @Test
     @Order(7)
-    void n5_withoutAnyConnectorAnEdgeRelaysAndTellsMappingsWithinItsCommunity() {
+    void edgeRelaysAndReportsNatMappingsWithoutConnectors() {
         var lab = fabric.lab();
         try (var pinger = fabric.ping("edge1", "edge3")) {
-            LabUnderTest.untilAnswered(List.of(pinger), SOON);
-            lab.cut(Cut.of("cloud1", null));
-            lab.cut(Cut.of("cloud2", null));
+            LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
+            lab.cut(NetworkCut.of("cloud1", null));
+            lab.cut(NetworkCut.of("cloud2", null));
             until(
                     "edge4 relays",
                     () ->
-                            way("edge1", "edge3").equals("relay (edge4)")
-                                    && way("edge3", "edge1").equals("relay (edge4)"));
-            LabUnderTest.untilAnswered(List.of(pinger), SOON);
-            fabric.figure("no connector: " + LabUnderTest.stop(pinger));
-            var stranger =
+                            describePath("edge1", "edge3").equals("relay (edge4)")
+                                    && describePath("edge3", "edge1").equals("relay (edge4)"));
+            LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
+            fabric.logMeasurement("no connector: " + LabUnderTest.stop(pinger));
+            var unauthorizedPing =
                     lab.netns("edge1-a")
                             .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
-            assertThat(Exec.run(stranger, "").code()).isNotZero();
+            assertThat(Exec.run(unauthorizedPing, "").code()).isNotZero();
             remapEdge2(16_500);
-            relaysPastADeadTunnel();
+            checkRelayAfterDirectTunnelFails();
         } finally {
             lab.healAll();
         }
-        until("a connector relays", () -> way("edge1", "edge3").startsWith("relay (cloud"));
+        until(
+                "a connector relays",
+                () -> describePath("edge1", "edge3").startsWith("relay (cloud"));
     }
 
     @Test
     @Order(8)
-    void r7_whatBothEndsSawOfAFailureIsInOneFile() {
+    void flightRecordContainsBothEndsOfFailure() {
         var flights = fabric.lab().files().resolve("nodes/edge1/data/flights").toString();
         var failover = "edge1   terminate: .*silent, while another connector answers";
         if (Exec.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
-            var first = carrier("edge1");
-            fabric.lab().cut(Cut.of("edge1", first));
-            until("edge1 has failed over from " + first, () -> !carrier("edge1").equals(first));
+            var first = activeConnector("edge1");
+            fabric.lab().cut(NetworkCut.of("edge1", first));
+            until(
+                    "edge1 has failed over from " + first,
+                    () -> !activeConnector("edge1").equals(first));
             fabric.lab().healAll();
         }
         until(
@@ -331,15 +341,15 @@ class PathsIT {
                                                 "")
                                         .code()
                                 == 0);
-        assertThat(Exec.must(List.of("grep", "-rh", "", flights), ""))
+        assertThat(Exec.runOrThrow(List.of("grep", "-rh", "", flights), ""))
                 .containsPattern(failover)
                 .contains("packets: ");
     }
 
     @Test
     @Order(9)
-    void anEdgeIsReachedAtThePortOfItsPublicAddress(@TempDir Path folder) throws IOException {
-        forward("box-office", 4569, "192.168.3.13");
+    void reachesEdgeAtPortOfItsPublicAddress(@TempDir Path directory) throws IOException {
+        forwardPort("box-office", 4569, "192.168.3.13");
         var outside =
                 fabric.run("box-office", "ip", "-4", "-o", "address", "show", "wan")
                         .replaceAll("(?s).* inet ([0-9.]+).*", "$1");
@@ -350,46 +360,47 @@ class PathsIT {
                                 "name: edge3\n  annotations: { fabedge.io/node-public-addresses: '%s:4569' }"
                                         .formatted(outside));
 
-        fabric.lab().applyManifests(Files.writeString(folder.resolve("nodes.yaml"), nodes));
+        fabric.lab().applyManifests(Files.writeString(directory.resolve("nodes.yaml"), nodes));
 
         awaitDirect(List.of("1-3"));
-        assertThat(associations("edge1", "direct")).contains(outside + "[4569]");
-        assertThat(ping("edge1", "edge3")).contains(DIRECT);
+        assertThat(listSas("edge1", "direct")).contains(outside + "[4569]");
+        assertThat(ping("edge1", "edge3")).contains(DIRECT_TTL);
     }
 
-    private void forward(String box, int port, String to) {
+    private void forwardPort(String gateway, int port, String to) {
         fabric.run(
-                box,
+                gateway,
                 "nft",
-                ("table ip portforward { chain in { type nat hook prerouting" + " priority dstnat; iifname wan udp dport %d dnat to %s:4500; }; }")
+                ("table ip portforward { chain in { type nat hook prerouting"
+                                + " priority dstnat; iifname wan udp dport %d dnat to %s:4500; }; }")
                         .formatted(port, to));
     }
 
-    /**
-     * Cuts the direct path between edge1 and edge2, and checks that edge4 relays their traffic.
-     */
-    private void relaysPastADeadTunnel() {
+    /** Cuts the direct path between edge1 and edge2, and checks that edge4 relays their traffic. */
+    private void checkRelayAfterDirectTunnelFails() {
         try (var pinger = fabric.ping("edge1", "edge2")) {
-            LabUnderTest.untilAnswered(List.of(pinger), SOON);
-            fabric.lab().cut(Cut.of("edge1", "edge2"));
+            LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
+            fabric.lab().cut(NetworkCut.of("edge1", "edge2"));
             until(
                     "edge4 relays between edge1 and edge2",
                     () ->
-                            way("edge1", "edge2").equals("relay (edge4)")
-                                    && way("edge2", "edge1").equals("relay (edge4)"));
-            LabUnderTest.untilAnswered(List.of(pinger), SOON);
-            fabric.figure("direct tunnel fails without a connector: " + LabUnderTest.stop(pinger));
+                            describePath("edge1", "edge2").equals("relay (edge4)")
+                                    && describePath("edge2", "edge1").equals("relay (edge4)"));
+            LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
+            fabric.logMeasurement(
+                    "direct tunnel fails without a connector: " + LabUnderTest.stop(pinger));
         }
         assertThat(Stream.of("edge1", "edge2").map(fabric::log))
                 .allMatch(log -> log.contains("silent, while an edge that relays answers"));
     }
 
-/**
-     * Makes the carrier-grade NAT map edge2 to another port, and waits until its peers have direct paths to that port.
+    /**
+     * Makes the carrier-grade NAT map edge2 to another port, and waits until its peers have direct
+     * paths to that port.
      */
     private void remapEdge2(int port) {
         // Switching to a new conntrack zone makes the NAT forget all existing mappings.
-        Exec.must(
+        Exec.runOrThrow(
                 List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
                 """
                 insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :%1$d
@@ -402,16 +413,14 @@ class PathsIT {
             until(
                     peer + " has a direct path to edge2 at port " + port,
                     () ->
-                            associations(peer, "direct").contains("[" + port + "]")
+                            listSas(peer, "direct").contains("[" + port + "]")
                                     && fabric.path(peer, "edge2").equals("direct")
                                     && fabric.path("edge2", peer).equals("direct")
-                                    && ping(peer, "edge2").contains(DIRECT));
+                                    && ping(peer, "edge2").contains(DIRECT_TTL));
         }
     }
 
-    /**
-     * Sends one ping from pod to pod and returns the output of ping(8).
-     */
+    /** Sends one ping from pod to pod and returns the output of ping(8). */
     private String ping(String from, String to) {
         var lab = fabric.lab();
         return Exec.run(
@@ -421,27 +430,29 @@ class PathsIT {
                 .out();
     }
 
-    /**
-     * Waits until all nodes are healthy and edge1 and edge3 use their preferred connectors.
-     */
-    private void awaitCalm() {
-        var lately = new LinkedHashSet<String>();
-        BooleanSupplier calm =
+    /** Waits until all nodes are healthy and edge1 and edge3 use their preferred connectors. */
+    private void awaitStable() {
+        var recentProblems = new LinkedHashSet<String>();
+        BooleanSupplier stable =
                 () -> {
-                    var why = new TreeMap<>(fabric.lab().notCarrying());
+                    var problems = new TreeMap<>(fabric.lab().unhealthyNodes());
                     for (var edge : List.of("edge1", "edge3")) {
-                        if (!why.containsKey(edge) && !fabric.status(edge).isOnItsBestConnector()) {
-                            why.put(
+                        if (!problems.containsKey(edge)
+                                && !fabric.status(edge).usesPreferredConnector()) {
+                            problems.put(
                                     edge,
                                     "connectors "
                                             + fabric.status(edge).document().get("connectors"));
                         }
                     }
-                    why.forEach((node, reason) -> lately.addLast(node + ": " + reason));
-                    return why.isEmpty();
+                    problems.forEach(
+                            (node, reason) -> recentProblems.addLast(node + ": " + reason));
+                    return problems.isEmpty();
                 };
-        assertThat(Await.until(PATIENCE, calm))
-                .as(() -> "recent problems, newest first: " + lately.reversed().stream().limit(8).toList())
+        assertThat(Await.until(TIMEOUT, stable))
+                .as(() ->
+                        "recent problems, newest first: "
+                                + recentProblems.reversed().stream().limit(8).toList())
                 .isTrue();
     }
 
@@ -457,14 +468,15 @@ class PathsIT {
         }
     }
 
-    private void until(String what, BooleanSupplier holds) {
-        assertThat(Await.until(PATIENCE, holds))
-                .as(() -> what + "\n" + fabric.lab().snapshot().table())
+    private void until(String description, BooleanSupplier condition) {
+        assertThat(Await.until(TIMEOUT, condition))
+                .as(() -> description + "\n" + fabric.lab().snapshot().table())
                 .isTrue();
     }
 
     /**
-     * Returns the last 40 tunnel decisions in the logs of edge1, edge3 and the connectors, in chronological order.
+     * Returns the last 40 tunnel decisions in the logs of edge1, edge3 and the connectors, in
+     * chronological order.
      */
     private String decisions() {
         var all =
@@ -481,7 +493,7 @@ class PathsIT {
         return String.join("\n", all.subList(Math.max(0, all.size() - 40), all.size()));
     }
 
-    private String associations(String node, String daemon) {
+    private String listSas(String node, String daemon) {
         return fabric.run(
                 node,
                 "swanctl",
@@ -491,15 +503,15 @@ class PathsIT {
                         .formatted(fabric.lab().files(), node, daemon));
     }
 
-    private String carrier(String edge) {
+    private String activeConnector(String edge) {
         return fabric.status(edge).connectors().stream().findFirst().orElse("none");
     }
 
-    private String way(String node, String peer) {
-        return tunnel(node, peer).way();
+    private String describePath(String node, String peer) {
+        return tunnel(node, peer).describePath();
     }
 
-    private NodeAnswer.Tunnel tunnel(String node, String peer) {
+    private NodeStatusReply.Tunnel tunnel(String node, String peer) {
         return Objects.requireNonNull(fabric.status(node).tunnel(peer));
     }
 }

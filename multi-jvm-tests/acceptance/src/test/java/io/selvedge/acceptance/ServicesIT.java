@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.lab.Cut;
-import io.selvedge.lab.Dig;
+import io.selvedge.lab.DigResult;
+import io.selvedge.lab.NetworkCut;
 import io.selvedge.lab.ServiceCall;
 import io.selvedge.lab.ServiceManifest;
 import io.selvedge.node.status.OperationLedger;
@@ -31,21 +31,22 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests Services and their DNS names as applications see them, on real nodes, first with the cloud reachable and then without it. Requires root.
+ * Tests Services and their DNS names as applications see them, on real nodes, first with the cloud
+ * reachable and then without it. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class ServicesIT {
-    private static final Duration SOON = Duration.ofSeconds(60);
-    private static final String TILL = "10.96.0.10";
-    private static final String DESK = "10.96.0.11";
-    private static final String APART = "10.96.0.12";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String TILL_IP = "10.96.0.10";
+    private static final String DESK_IP = "10.96.0.11";
+    private static final String APART_IP = "10.96.0.12";
 
-    private static final String TILLS = "tills.default.svc.global";
-    private static final String DESKS = "desks.default.svc.cluster.local";
+    private static final String TILLS_NAME = "tills.default.svc.global";
+    private static final String DESKS_NAME = "desks.default.svc.cluster.local";
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
@@ -56,45 +57,45 @@ class ServicesIT {
         var lab = fabric.lab();
         new ServiceManifest(
                         "till",
-                        TILL,
+                        TILL_IP,
                         "selvedge.io/nearest: 'node,site,all'",
                         "",
                         List.of("edge2-a", "edge3-a", "cloud1-a"))
                 .apply(lab);
-        new ServiceManifest("desk", DESK, "", "", List.of("edge2-a")).apply(lab);
-        new ServiceManifest("apart", APART, "", "", List.of("edge3-a")).apply(lab);
+        new ServiceManifest("desk", DESK_IP, "", "", List.of("edge2-a")).apply(lab);
+        new ServiceManifest("apart", APART_IP, "", "", List.of("edge3-a")).apply(lab);
         new ServiceManifest("tills", "None", "", "", List.of("edge2-a", "edge3-a", "cloud1-a"))
                 .apply(lab);
         new ServiceManifest("desks", "None", "", "", List.of("edge2-a")).apply(lab);
-        fabric.calm();
+        fabric.resetAndAwaitStable();
         for (var pod : List.of("edge1-a", "edge2-a", "edge3-a", "edge4-a")) {
-            await().atMost(SOON)
+            await().atMost(TIMEOUT)
                     .until(() ->
-                            Dig.from(lab.netns(pod), "+search", "desk")
+                            DigResult.query(lab.netns(pod), "+search", "desk")
                                     .values()
-                                    .equals(List.of(DESK)));
+                                    .equals(List.of(DESK_IP)));
         }
-        fabric.names().expect("desk.default.svc.cluster.local", DESK);
-        fabric.awaitClusterPlane();
+        fabric.dnsMonitor().expect("desk.default.svc.cluster.local", DESK_IP);
+        fabric.awaitAkkaCluster();
     }
 
     @AfterAll
     static void down() {
-        try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
+        try (var lab = fabric) {
+            assertThat(lab.clearTextPackets()).as("cleartext packets during all tests").isZero();
         }
     }
 
     @Test
     @Order(1)
-    void eachGetsTheNearestThatItMayReachAndIsToldWhy() throws IOException, InterruptedException {
-        answers("edge1-a", TILL, "edge2-a");
-        answers("edge1", TILL, "edge2-a");
-        answers("edge2-a", TILL, "edge2-a");
-        answers("edge3-a", TILL, "edge3-a");
-        answers("cloud1", DESK, "edge2-a");
-        answers("edge4-a", APART, "edge3-a");
-        answers("edge1-a", APART, ServiceCall.REFUSED);
+    void selectsNearestAllowedEndpointAndExplainsChoice() throws IOException, InterruptedException {
+        assertServedBy("edge1-a", TILL_IP, "edge2-a");
+        assertServedBy("edge1", TILL_IP, "edge2-a");
+        assertServedBy("edge2-a", TILL_IP, "edge2-a");
+        assertServedBy("edge3-a", TILL_IP, "edge3-a");
+        assertServedBy("cloud1", DESK_IP, "edge2-a");
+        assertServedBy("edge4-a", APART_IP, "edge3-a");
+        assertServedBy("edge1-a", APART_IP, ServiceCall.REFUSED);
 
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
                 .contains("goes to the nearest: those of this site")
@@ -115,40 +116,42 @@ class ServicesIT {
 
     @Test
     @Order(1)
-    void aNameListsTheNearestFirstAndIsExplainedAndLogged()
+    void listsNearestEndpointFirstAndExplainsAndLogsQuery()
             throws IOException, InterruptedException {
-        names("edge1-a", TILLS, "edge2-a", "cloud1-a", "edge3-a");
-        names("edge3-a", TILLS, "edge3-a", "cloud1-a", "edge2-a");
+        assertResolvesTo("edge1-a", TILLS_NAME, "edge2-a", "cloud1-a", "edge3-a");
+        assertResolvesTo("edge3-a", TILLS_NAME, "edge3-a", "cloud1-a", "edge2-a");
 
-        assertThat(selvedge(0, "resolve", TILLS, "--from", fabric.lab().podAddress("edge1-a")))
+        assertThat(selvedge(0, "resolve", TILLS_NAME, "--from", fabric.lab().podAddress("edge1-a")))
                 .contains("from edge1: NOERROR", "nearest first")
                 .containsPattern("edge2-a +edge2 +\\S+ +listed +ready; of this site")
                 .containsPattern("edge3-a .* last +its node shares no Community");
         assertThat(selvedge(0, "resolve", "desk", "--from", "edge1"))
-                .contains("desk.default.svc.cluster.local. A", DESK);
+                .contains("desk.default.svc.cluster.local. A", DESK_IP);
         assertThat(selvedge(1, "resolve", "example.org", "--from", "edge1"))
                 .contains("SERVFAIL", "there is no upstream");
-        assertThat(fabric.ask("edge1", "metrics"))
+        assertThat(fabric.query("edge1", "metrics"))
                 .containsPattern("dns_responses_total\\{origin=\"zone\",rcode=\"NOERROR\"} [1-9]");
         var log =
                 ForkedSelvedge.start(
-                        folder.resolve("log"),
+                        directory.resolve("log"),
                         "dns-log",
                         "--seconds",
                         "3",
                         "--socket",
                         fabric.lab().files().resolve("nodes/edge1/data/node.sock").toString());
         while (log.process().isAlive()) {
-            Dig.from(fabric.lab().netns("edge1-a"), TILLS);
+            DigResult.query(fabric.lab().netns("edge1-a"), TILLS_NAME);
         }
-        assertThat(log.said())
+        assertThat(log.readOutput())
                 .containsPattern(
-                        fabric.lab().podAddress("edge1-a") + " +UDP +NOERROR +zone +A +" + TILLS);
+                        fabric.lab().podAddress("edge1-a")
+                                + " +UDP +NOERROR +zone +A +"
+                                + TILLS_NAME);
     }
 
     @Test
     @Order(1)
-    void whatIsNotServedAsWrittenIsSaid() throws IOException, InterruptedException {
+    void reportsServiceSettingsThatAreNotServed() throws IOException, InterruptedException {
         var manifest =
                 new ServiceManifest(
                                 "odd",
@@ -161,10 +164,10 @@ class ServicesIT {
                                 "{ port: 80,",
                                 "{ name: lost, port: 81 }, { name: web, nodePort: 4500, port: 80,")
                         .replace("name: ''", "name: web");
-        AtomicFile.write(fabric.lab().intentFolder().resolve("odd.yaml"), manifest);
-        answers("edge2-a", "10.96.0.13", "edge2-a");
+        AtomicFile.write(fabric.lab().intentDirectory().resolve("odd.yaml"), manifest);
+        assertServedBy("edge2-a", "10.96.0.13", "edge2-a");
 
-        await().atMost(SOON)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(selvedge(1, "service", "odd", "--from", "edge1"))
                                 .contains(
@@ -175,15 +178,15 @@ class ServicesIT {
 
     @Test
     @Order(2)
-    void aRestartWritesNothingAKubeProxyIsSaidAndWhatAnotherTakesIsPutBack()
+    void keepsRulesOnRestartReportsKubeProxyAndFixesDrift()
             throws IOException, InterruptedException {
         var node = fabric.lab().process("edge1");
         node.kill();
-        answers("edge1-a", TILL, "edge2-a");
+        assertServedBy("edge1-a", TILL_IP, "edge2-a");
         fabric.run("edge1", "nft", "add table ip kube-proxy");
         node.start();
-        fabric.awaitCalm();
-        await().atMost(SOON)
+        fabric.awaitStable();
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(selvedge(1, "service", "apart", "--from", "edge1"))
                                 .contains("is left to a kube-proxy", "nftables, table kube-proxy"));
@@ -191,96 +194,95 @@ class ServicesIT {
         assertThat(fabric.operations().get("edge1 services")).startsWith("0,");
 
         fabric.run("edge1", "nft", "flush table inet selvedge-services");
-        answers("edge1-a", TILL, "edge2-a");
+        assertServedBy("edge1-a", TILL_IP, "edge2-a");
         await().untilAsserted(() ->
                 assertThat(fabric.operations().get("edge1 services"))
-                        .contains(OperationLedger.DRIFT));
+                        .contains(OperationLedger.DRIFT_PREFIX));
     }
 
     @Test
     @Order(3)
-    void aDeadEndpointLosesItsTrafficWithinThreeSecondsOfTheProofAndGetsItBack() {
+    void removesUnreachableEndpointAndRestoresItOnRecovery() {
         var before = fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4");
-        fabric.lab().cut(Cut.of("edge2", null));
-        await().atMost(SOON)
+        fabric.lab().cut(NetworkCut.of("edge2", null));
+        await().atMost(TIMEOUT)
                 .until(() ->
                         !Objects.requireNonNull(fabric.status("edge1").tunnel("edge2"))
                                 .health()
                                 .equals("healthy"));
-        long proven = System.nanoTime();
-        await().atMost(SOON)
+        long detected = System.nanoTime();
+        await().atMost(TIMEOUT)
                 .until(() ->
                         !fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4")
                                 .equals(before));
-        fabric.figure(
+        fabric.logMeasurement(
                 ("unreachable endpoint removed %.1f s after the failed probe" + " (guarantee: 3 s)")
-                        .formatted((System.nanoTime() - proven) / 1e9));
-        assertThat(call("edge1-a", TILL).answerers(5)).containsExactly("cloud1-a");
-        answers("edge1-a", DESK, ServiceCall.REFUSED);
-        names("edge1-a", TILLS, "cloud1-a", "edge2-a", "edge3-a");
+                        .formatted((System.nanoTime() - detected) / 1e9));
+        assertThat(call("edge1-a", TILL_IP).responders(5)).containsExactly("cloud1-a");
+        assertServedBy("edge1-a", DESK_IP, ServiceCall.REFUSED);
+        assertResolvesTo("edge1-a", TILLS_NAME, "cloud1-a", "edge2-a", "edge3-a");
 
-        fabric.calm();
-        answers("edge1-a", TILL, "edge2-a");
+        fabric.resetAndAwaitStable();
+        assertServedBy("edge1-a", TILL_IP, "edge2-a");
     }
 
-    /**
-     * Covers the problems reported in OpenYurt issues 2809 and 2810.
-     */
+    /** Covers the problems reported in OpenYurt issues 2809 and 2810. */
     @Test
     @Order(4)
-    void afterAnOfflineRebootClusterIpsLeadToPodsWhereverTheyAreNow() {
+    void routesClusterIpsToNewPodAddressesAfterOfflineReboot() {
         var lab = fabric.lab();
-        lab.cut(Cut.of("plant-a", null));
+        lab.cut(NetworkCut.of("plant-a", null));
         var address = lab.podAddress("edge2-a");
-        var kept = List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"));
-        Stream.of("edge1", "edge2").forEach(lab.mishaps()::switchOff);
+        var unchangedAddresses = List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"));
+        Stream.of("edge1", "edge2").forEach(lab.faultInjector()::powerOff);
 
         long start = System.nanoTime();
-        lab.mishaps().switchOn("edge1", false);
-        lab.mishaps().switchOn("edge2", true);
-        answers("edge1-a", DESK, "edge2-a");
-        names("edge1-a", DESKS, "edge2-a");
-        fabric.figure(
+        lab.faultInjector().powerOn("edge1", false);
+        lab.faultInjector().powerOn("edge2", true);
+        assertServedBy("edge1-a", DESK_IP, "edge2-a");
+        assertResolvesTo("edge1-a", DESKS_NAME, "edge2-a");
+        fabric.logMeasurement(
                 "ClusterIP and DNS name are correct %.1f s after power returned to the site"
                         .formatted((System.nanoTime() - start) / 1e9));
 
         assertThat(lab.podAddress("edge2-a")).isNotEqualTo(address);
-        assertThat(List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b"))).isEqualTo(kept);
-        answers("edge2-a", TILL, "edge2-a");
+        assertThat(List.of(lab.podAddress("edge1-a"), lab.podAddress("edge1-b")))
+                .isEqualTo(unchangedAddresses);
+        assertServedBy("edge2-a", TILL_IP, "edge2-a");
         fabric.run("edge1", "ip", "route", "del", "default");
-        answers("edge1", TILL, "edge2-a");
+        assertServedBy("edge1", TILL_IP, "edge2-a");
         fabric.run("edge1", "ip", "route", "add", "default", "via", "192.168.50.1");
     }
 
     @Test
     @Order(5)
-    void aPodThatMovesInTheCutIsFollowedAndTheApiTakesOverWithoutAGap()
+    void followsPodMovedOfflineAndResyncsWithApiWithoutGap()
             throws IOException, InterruptedException {
-        fabric.lab().cut(Cut.of("plant-a", null));
-        fabric.lab().mishaps().restart("edge2-a", "edge1", false);
-        fabric.look();
-        answers("edge2", DESK, "edge2-a");
-        names("edge1-a", DESKS, "edge2-a");
-        answers("edge1-a", DESK, "edge2-a");
+        fabric.lab().cut(NetworkCut.of("plant-a", null));
+        fabric.lab().faultInjector().restart("edge2-a", "edge1", false);
+        fabric.reload();
+        assertServedBy("edge2", DESK_IP, "edge2-a");
+        assertResolvesTo("edge1-a", DESKS_NAME, "edge2-a");
+        assertServedBy("edge1-a", DESK_IP, "edge2-a");
 
-        var call = call("edge1-a", DESK);
-        var heard = new ConcurrentSkipListSet<String>();
+        var call = call("edge1-a", DESK_IP);
+        var responders = new ConcurrentSkipListSet<String>();
         var done = new AtomicBoolean();
         var caller =
                 Thread.ofPlatform()
                         .start(() -> {
                             while (!done.get()) {
-                                heard.add(call.once());
+                                responders.add(call.once());
                             }
                         });
         try {
-            fabric.calm();
+            fabric.resetAndAwaitStable();
             assertThat(selvedge(0, "service", "desk", "--from", "edge1"))
                     .contains(
                             "its node says that it is ready, and the API does not yet",
                             "its node runs no such pod");
-            new ServiceManifest("desk", DESK, "", "", List.of("edge2-a")).apply(fabric.lab());
-            await().atMost(SOON)
+            new ServiceManifest("desk", DESK_IP, "", "", List.of("edge2-a")).apply(fabric.lab());
+            await().atMost(TIMEOUT)
                     .until(() ->
                             !selvedge(0, "service", "desk", "--from", "edge1")
                                     .contains("the API does not"));
@@ -288,42 +290,39 @@ class ServicesIT {
             done.set(true);
             caller.join();
         }
-        assertThat(heard).containsExactly("edge2-a");
+        assertThat(responders).containsExactly("edge2-a");
     }
 
     private static ServiceCall call(String from, String address) {
         return new ServiceCall(fabric.lab().netns(from), address, 80);
     }
 
-    /**
-     * Waits until the name resolves to the addresses of the given pods, in the given order.
-     */
-    private static void names(String from, String name, String... pods) {
+    /** Waits until the name resolves to the addresses of the given pods, in the given order. */
+    private static void assertResolvesTo(String from, String name, String... pods) {
         var addresses = Stream.of(pods).map(fabric.lab()::podAddress).toList();
         await(from + " resolves " + name)
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(Dig.from(fabric.lab().netns(from), name).values())
+                        assertThat(DigResult.query(fabric.lab().netns(from), name).values())
                                 .isEqualTo(addresses));
     }
 
-    /**
-     * Waits until calls to the address reach the given pod, first once and then consistently.
-     */
-    private static void answers(String from, String address, String pod) {
+    /** Waits until calls to the address reach the given pod, first once and then consistently. */
+    private static void assertServedBy(String from, String address, String pod) {
         await(from + " calls " + address)
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(call(from, address).once()).isEqualTo(pod));
         await(from + " calls " + address)
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .untilAsserted(
-                        () -> assertThat(call(from, address).answerers(8)).containsExactly(pod));
+                        () -> assertThat(call(from, address).responders(8)).containsExactly(pod));
     }
 
     private String selvedge(int code, String... command) throws IOException, InterruptedException {
-        var words = Stream.concat(Stream.of(command), Stream.of("--lab", fabric.lab().name()));
-        var forked = ForkedSelvedge.start(folder.resolve("output"), words.toArray(String[]::new));
-        assertThat(forked.process().waitFor()).as(forked.said()).isEqualTo(code);
-        return forked.said();
+        var arguments = Stream.concat(Stream.of(command), Stream.of("--lab", fabric.lab().name()));
+        var forked =
+                ForkedSelvedge.start(directory.resolve("output"), arguments.toArray(String[]::new));
+        assertThat(forked.process().waitFor()).as(forked.readOutput()).isEqualTo(code);
+        return forked.readOutput();
     }
 }

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the classes in the distribution, which the build rewrites for faster startup, behave like the compiled originals.
+ * Tests that the classes in the distribution, which the build rewrites for faster startup, behave
+ * like the compiled originals.
  */
 @Tag("packaging")
 class StagedJarsIT {
@@ -48,18 +49,18 @@ class StagedJarsIT {
                     List.of(Path.of("a"), Path.of("b")));
 
     @Test
-    void recordsCompareHashAndPrintAsCompiled() throws Exception {
+    void recordMethodsBehaveAsInCompiledClasses() throws Exception {
         int records = 0;
         try (var staged = staged()) {
-            for (var name : ownClasses()) {
+            for (var name : selvedgeClassNames()) {
                 var type = staged.loadClass(name);
                 assertThat(type.getDeclaredMethods()).as("verified").isNotNull();
                 if (type.isRecord()
                         && Stream.of(type.getRecordComponents())
                                 .allMatch(each -> SAMPLES.containsKey(each.getType()))) {
-                    var said = behaviour(type);
-                    assertThat(said).as(name).isEqualTo(behaviour(Class.forName(name)));
-                    records += said.isEmpty() ? 0 : 1;
+                    var results = behaviour(type);
+                    assertThat(results).as(name).isEqualTo(behaviour(Class.forName(name)));
+                    records += results.isEmpty() ? 0 : 1;
                 }
             }
         }
@@ -67,7 +68,7 @@ class StagedJarsIT {
     }
 
     @Test
-    void aWorldTakesTheSameCourse() throws Exception {
+    void simulationHasSameOutcomeAsWithCompiledClasses() throws Exception {
         try (var staged = staged()) {
             var outcome =
                     staged.loadClass(Simulation.class.getName())
@@ -80,25 +81,26 @@ class StagedJarsIT {
     }
 
     /**
-     * Returns the results of {@code toString}, {@code hashCode} and {@code equals} for two equal instances of a record, and for one more instance per differing component.
+     * Returns the results of {@code toString}, {@code hashCode} and {@code equals} for two equal
+     * instances of a record, and for one more instance per differing component.
      */
     private static List<Object> behaviour(Class<?> type) throws ReflectiveOperationException {
-        var said = new ArrayList<Object>();
+        var results = new ArrayList<Object>();
         try {
-            var one = sample(type, -1);
+            var reference = sample(type, -1);
             for (int differing = -1; differing < type.getRecordComponents().length; differing++) {
                 var other = sample(type, differing);
-                said.addAll(
+                results.addAll(
                         List.of(
                                 other.toString(),
                                 other.hashCode(),
-                                one.equals(other),
+                                reference.equals(other),
                                 other.equals("")));
             }
-        } catch (InvocationTargetException refused) {
-            return said;
+        } catch (InvocationTargetException rejected) {
+            return results;
         }
-        return said;
+        return results;
     }
 
     private static Object sample(Class<?> type, int differing) throws ReflectiveOperationException {
@@ -106,9 +108,9 @@ class StagedJarsIT {
                 Stream.of(type.getRecordComponents())
                         .map(RecordComponent::getType)
                         .toArray(Class<?>[]::new);
-        var make = type.getDeclaredConstructor(parts);
-        make.setAccessible(true);
-        return make.newInstance(
+        var constructor = type.getDeclaredConstructor(parts);
+        constructor.setAccessible(true);
+        return constructor.newInstance(
                 IntStream.range(0, parts.length)
                         .mapToObj(i ->
                                 Objects.requireNonNull(SAMPLES.get(parts[i]))
@@ -125,7 +127,7 @@ class StagedJarsIT {
                 ClassLoader.getPlatformClassLoader());
     }
 
-    private static List<String> ownClasses() throws IOException {
+    private static List<String> selvedgeClassNames() throws IOException {
         var names = new ArrayList<String>();
         try (var jars = Files.newDirectoryStream(DIST.resolve("lib"))) {
             for (var jar : jars) {

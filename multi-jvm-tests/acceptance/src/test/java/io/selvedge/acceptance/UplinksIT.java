@@ -30,18 +30,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests uplink selection on an edge with a second, metered uplink, and on an edge whose network changes to IPv6.
+ * Tests uplink selection on an edge with a second, metered uplink, and on an edge whose network
+ * changes to IPv6.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class UplinksIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/standby");
-    private static final String WIFI = "192.168.1.11";
-    private static final String LTE = "192.168.2.50";
-    private static final long BUDGET = 4_000_000;
+    private static final String WIFI_ADDRESS = "192.168.1.11";
+    private static final String LTE_ADDRESS = "192.168.2.50";
+    private static final long BUDGET_BYTES = 4_000_000;
 
     private LabUnderTest fabric;
 
@@ -57,15 +58,15 @@ class UplinksIT {
                 sysctl -qw net.ipv4.conf.wwan0.rp_filter=1
                 ip route add default via 192.168.2.1 metric 200
                 """
-                        .formatted(LTE));
+                        .formatted(LTE_ADDRESS));
         sh("box-office", "ip link set modem master lan up");
         Files.writeString(
                 files("edge1").resolve("node.conf"),
                 "selvedge.node.uplinks = [{ device = wwan0, cost = 10, budget = %d }, { device = eth0 }]%n"
-                        .formatted(BUDGET),
+                        .formatted(BUDGET_BYTES),
                 StandardOpenOption.APPEND);
         restart("edge1");
-        awaitBy("eth0", WIFI);
+        awaitUplink("eth0", WIFI_ADDRESS);
     }
 
     @AfterAll
@@ -77,19 +78,19 @@ class UplinksIT {
 
     @Test
     @Order(1)
-    void o9_anUplinkThatLosesPacketsIsLeftAndReturnedToWithoutAGap() {
+    void switchesFromLossyUplinkAndBackWithMinimalLoss() {
         // Drop only small packets such as probes. Pod traffic passes, so any lost ping is caused by
         // switching uplinks.
         drop("box-home", "udp length < 120 numgen random mod 100 < 25");
-        try (var pinger = talking("edge1", "edge2")) {
-            awaitBy("wwan0", LTE);
+        try (var pinger = startPinging("edge1", "edge2")) {
+            awaitUplink("wwan0", LTE_ADDRESS);
             assertThat(uplink("eth0", "state")).isEqualTo("failing");
             restart("edge1");
-            awaitBy("wwan0", LTE);
-            pass("box-home");
-            awaitBy("eth0", WIFI);
+            awaitUplink("wwan0", LTE_ADDRESS);
+            stopDropping("box-home");
+            awaitUplink("eth0", WIFI_ADDRESS);
             var report = LabUnderTest.stop(pinger);
-            fabric.figure("switch to another uplink and back: " + report);
+            fabric.logMeasurement("switch to another uplink and back: " + report);
             assertThat(report.lostAt())
                     .as(report.toString())
                     .hasSizeLessThanOrEqualTo(2 * PathsIT.MAX_LOST_PER_NEW_TUNNEL);
@@ -98,12 +99,12 @@ class UplinksIT {
 
     @Test
     @Order(2)
-    void o9_anUplinkThatDiesIsLeftAndABudgetIsKeptOverARestart() {
-        try (var pinger = talking("edge1", "edge2")) {
+    void leavesFailedUplinkAndEnforcesBudgetAcrossRestart() {
+        try (var pinger = startPinging("edge1", "edge2")) {
             drop("box-home", "");
-            awaitBy("wwan0", LTE);
-            LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
-            fabric.figure("uplink fails: " + LabUnderTest.stop(pinger));
+            awaitUplink("wwan0", LTE_ADDRESS);
+            LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
+            fabric.logMeasurement("uplink fails: " + LabUnderTest.stop(pinger));
         }
 
         until(
@@ -115,8 +116,9 @@ class UplinksIT {
                                     .formatted(fabric.lab().podAddress("edge2-a")));
                     return uplink("wwan0", "state").equals("exhausted");
                 });
-        until("no tunnel is established", () -> !associations("edge1").contains("ESTABLISHED"));
-        assertThat(Long.parseLong(uplink("wwan0", "usedBytes"))).isGreaterThanOrEqualTo(BUDGET);
+        until("no tunnel is established", () -> !listSas("edge1").contains("ESTABLISHED"));
+        assertThat(Long.parseLong(uplink("wwan0", "usedBytes")))
+                .isGreaterThanOrEqualTo(BUDGET_BYTES);
         sh("edge1", "ip link set eth0 down");
         until(
                 "edge1 reports the used-up budget as a fault",
@@ -128,37 +130,36 @@ class UplinksIT {
 
         restart("edge1");
         assertThat(uplink("wwan0", "state")).isEqualTo("exhausted");
-        pass("box-home");
+        stopDropping("box-home");
         sh("edge1", "ip link set eth0 up; ip route add default via 192.168.1.1");
-        awaitBy("eth0", WIFI);
+        awaitUplink("eth0", WIFI_ADDRESS);
     }
 
     @Test
     @Order(3)
-    void n10_ofTwoFamiliesTheOneIsTakenThatWorksAndIpv6IsEnough(@TempDir Path folder)
-            throws IOException {
+    void usesWorkingIpFamilyIncludingIpv6Only(@TempDir Path directory) throws IOException {
         addIpv6("cloud1", "cloud1", 1);
         addIpv6("cloud2", "cloud2", 2);
         addIpv6("office", "edge2", 3);
         var both =
                 Files.readString(EXAMPLE.resolve("fabric.yaml"))
                         .replaceAll("(10.99.(\\d).2)", "$1, \"2001:db8:$2::2\"");
-        fabric.lab().applyManifests(Files.writeString(folder.resolve("fabric.yaml"), both));
+        fabric.lab().applyManifests(Files.writeString(directory.resolve("fabric.yaml"), both));
         until(
                 "edge2 knows the IPv6 address of the connector",
                 () -> swanctl("edge2", "--list-conns").contains("2001:db8:1:"));
 
         drop("box-office", "meta nfproto ipv4");
-        awaitAt("2001:db8:1::2[4500]");
-        pass("box-office");
-        awaitAt("10.99.1.2[4500]");
+        awaitConnectorEndpoint("2001:db8:1::2[4500]");
+        stopDropping("box-office");
+        awaitConnectorEndpoint("10.99.1.2[4500]");
         sh("edge2", "ip -4 address flush dev eth0");
-        awaitAt("2001:db8:1::2[4500]");
+        awaitConnectorEndpoint("2001:db8:1::2[4500]");
     }
 
     @Test
     @Order(4)
-    void n10_connectorsOfIpv4AreReachedByTheNat64ThatDnsTellsOf() throws IOException {
+    void reachesIpv4ConnectorsThroughNat64DiscoveredByDns() throws IOException {
         if (!fabric.run("edge2", "ip", "address", "show", "eth0").contains("2001:db8:3::2")) {
             addIpv6("office", "edge2", 3);
         }
@@ -192,11 +193,11 @@ class UplinksIT {
         fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
         restart("edge2");
 
-        awaitAt("2001:db8:64::a63:102[4500]");
+        awaitConnectorEndpoint("2001:db8:64::a63:102[4500]");
     }
 
     private void addIpv6(String site, String node, int number) {
-        var towards =
+        var wanDevice =
                 fabric.run(
                                 "wan",
                                 "sh",
@@ -211,7 +212,7 @@ class UplinksIT {
                 ip address add 2001:db8:f%2$d::1/64 dev %1$s nodad
                 ip route add 2001:db8:%2$d::/64 via 2001:db8:f%2$d::2
                 """
-                        .formatted(towards, number));
+                        .formatted(wanDevice, number));
         sh(
                 "box-" + site,
                 """
@@ -229,37 +230,39 @@ class UplinksIT {
     }
 
     /**
-     * Waits until both tunnels of edge1 use the given uplink and its address, and no other tunnel exists.
+     * Waits until both tunnels of edge1 use the given uplink and its address, and no other tunnel
+     * exists.
      */
-    private void awaitBy(String device, String address) {
+    private void awaitUplink(String device, String address) {
         until(
                 "edge1 uses the uplink " + device,
                 () ->
                         uplink(device, "state").equals("active")
-                                && associations("edge1")
+                                && listSas("edge1")
                                         .lines()
                                         .filter(line -> line.contains("local  'edge1'"))
                                         .map(line -> line.contains(address + "["))
                                         .toList()
                                         .equals(List.of(true, true))
-                                && fabric.lab().notCarrying().isEmpty()
-                                && fabric.status("edge1").isOnItsBestConnector());
+                                && fabric.lab().unhealthyNodes().isEmpty()
+                                && fabric.status("edge1").usesPreferredConnector());
     }
 
     /**
-     * Waits until edge2 has exactly one IKE SA with cloud1, at the given endpoint, and checks that full-size packets pass.
+     * Waits until edge2 has exactly one IKE SA with cloud1, at the given endpoint, and checks that
+     * full-size packets pass.
      */
-    private void awaitAt(String place) {
+    private void awaitConnectorEndpoint(String endpoint) {
         until(
-                "edge2 is connected to cloud1 at " + place,
+                "edge2 is connected to cloud1 at " + endpoint,
                 () ->
-                        associations("edge2")
+                        listSas("edge2")
                                         .lines()
                                         .filter(line -> line.contains("remote 'cloud1'"))
-                                        .map(line -> line.endsWith(place))
+                                        .map(line -> line.endsWith(endpoint))
                                         .toList()
                                         .equals(List.of(true))
-                                && fabric.lab().notCarrying().isEmpty());
+                                && fabric.lab().unhealthyNodes().isEmpty());
         fabric.run(
                 "edge2-a",
                 "ping",
@@ -277,16 +280,16 @@ class UplinksIT {
                                 ? all.stream()
                                 : Stream.of())
                 .flatMap(each ->
-                        each instanceof Map<?, ?> one && device.equals(one.get("device"))
-                                ? Stream.of(String.valueOf(one.get(field)))
+                        each instanceof Map<?, ?> entry && device.equals(entry.get("device"))
+                                ? Stream.of(String.valueOf(entry.get(field)))
                                 : Stream.of())
                 .findFirst()
                 .orElse("");
     }
 
-    private Pinger talking(String from, String to) {
+    private Pinger startPinging(String from, String to) {
         var pinger = fabric.ping(from, to);
-        LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
+        LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
         return pinger;
     }
 
@@ -296,27 +299,27 @@ class UplinksIT {
         until(node + " responds", () -> fabric.lab().status(node) != null);
     }
 
-    private void drop(String box, String packets) {
+    private void drop(String gateway, String packets) {
         fabric.run(
-                box,
+                gateway,
                 "nft",
                 "table inet bad { chain each { type filter hook forward priority -10; %s drop; }; }"
                         .formatted(packets));
     }
 
-    private void pass(String box) {
-        fabric.run(box, "nft", "delete table inet bad");
+    private void stopDropping(String gateway) {
+        fabric.run(gateway, "nft", "delete table inet bad");
     }
 
-    private String associations(String node) {
+    private String listSas(String node) {
         return swanctl(node, "--list-sas");
     }
 
-    private String swanctl(String node, String what) {
+    private String swanctl(String node, String option) {
         return fabric.run(
                 node,
                 "swanctl",
-                what,
+                option,
                 "--uri",
                 "unix://" + files(node).resolve("data/charon/charon.vici"));
     }
@@ -325,19 +328,19 @@ class UplinksIT {
         return fabric.lab().files().resolve("nodes").resolve(node);
     }
 
-    private void sh(String where, String script) {
-        Exec.must(fabric.lab().netns(where).command(List.of("sh", "-e")), script);
+    private void sh(String namespace, String script) {
+        Exec.runOrThrow(fabric.lab().netns(namespace).command(List.of("sh", "-e")), script);
     }
 
-    private void until(String what, BooleanSupplier holds) {
-        assertThat(Await.until(PATIENCE, holds))
+    private void until(String description, BooleanSupplier condition) {
+        assertThat(Await.until(TIMEOUT, condition))
                 .as(() ->
                         String.join(
                                 "\n",
-                                what,
+                                description,
                                 fabric.lab().snapshot().table(),
-                                associations("edge1"),
-                                associations("edge2")))
+                                listSas("edge1"),
+                                listSas("edge2")))
                 .isTrue();
     }
 }

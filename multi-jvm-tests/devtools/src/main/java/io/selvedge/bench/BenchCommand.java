@@ -5,9 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.CommandGroup;
 import picocli.CommandLine.Command;
 
-/**
- * Implements {@code selvedge bench}, the parent command of all benchmarks.
- */
+/** Implements {@code selvedge bench}, the parent command of all benchmarks. */
 @Command(
         name = "bench",
         subcommands = {
@@ -26,6 +24,7 @@ import picocli.CommandLine.Command;
             DnsCommand.class,
             JmhCommand.class
         },
-        description = "Run benchmarks on this build, and optionally compare it with an earlier commit.",
+        description =
+                "Run benchmarks on this build, and optionally compare it with an earlier commit.",
         footer = "  selvedge bench footprint --against HEAD~1")
 public final class BenchCommand extends CommandGroup {}

@@ -4,8 +4,8 @@ package io.selvedge.bench;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.Interruptible;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.ProgressPrinter;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -15,7 +15,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The base class for benchmark commands that measure this build and can compare it with an earlier commit.
+ * The base class for benchmark commands that measure this build and can compare it with an earlier
+ * commit.
  */
 abstract class BenchmarkCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -24,55 +25,58 @@ abstract class BenchmarkCommand implements Callable<Integer> {
             names = "--against",
             paramLabel = "COMMIT",
             description =
-                    "Also build this commit, measure both builds alternately, and" + " show the ratios.")
+                    "Also build this commit, measure both builds alternately, and"
+                            + " show the ratios.")
     private @Nullable String against;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             description =
-                    "Number of measurements per build; the median is shown" + " (default: ${DEFAULT-VALUE}).")
+                    "Number of measurements per build; the median is shown"
+                            + " (default: ${DEFAULT-VALUE}).")
     private int rounds = 3;
 
     @Mixin private OutputOption output = new OutputOption();
 
     /**
      * Creates the benchmark for one invocation of the command.
+     *
      * @param progress receives the benchmark's progress messages
      */
-    abstract Benchmark benchmark(Checkout current, Progress progress);
+    abstract Benchmark benchmark(GitCheckout current, ProgressPrinter progress);
 
     @Override
     public Integer call() {
         if (rounds < 1) {
             throw new ParameterException(spec.commandLine(), "--rounds must be at least 1");
         }
-        var progress = new Progress(System.err);
-        try (var _ = new Interruptible();
-                var current = Checkout.current();
-                var former = former(current, progress)) {
+        var progress = new ProgressPrinter(System.err);
+        try (var _ = new InterruptGuard();
+                var current = GitCheckout.current();
+                var baseline = baseline(current, progress)) {
             var compared =
-                    Comparison.measure(
-                            benchmark(current, progress), current, former, rounds, progress);
+                    BuildComparison.measure(
+                            benchmark(current, progress), current, baseline, rounds, progress);
             output.print(spec.commandLine().getOut(), compared::table, compared::document);
             return ExitCode.DONE.code();
         }
     }
 
-    private @Nullable Checkout former(Checkout current, Progress progress) {
+    private @Nullable GitCheckout baseline(GitCheckout current, ProgressPrinter progress) {
         if (against == null) {
             return null;
         }
-        var former = current.at(against);
+        var baseline = current.at(against);
         boolean built = false;
         try {
-            progress.print("building " + former.name());
-            former.build();
+            progress.print("building " + baseline.name());
+            baseline.build();
             built = true;
-            return former;
+            return baseline;
         } finally {
             if (!built) {
-                former.close();
+                baseline.close();
             }
         }
     }

@@ -29,21 +29,20 @@ import javax.net.ssl.SSLSocket;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Creates the {@link Flooder} senders that flood a connector's Akka cluster port. They run in place of the hostile node's own JVM.
+ * Creates the {@link Flooder} senders that flood a connector's Akka cluster port. They run in place
+ * of the hostile node's own JVM.
  */
 record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector) {
-    /**
-     * A remote query that every node is allowed to send.
-     */
-    private static final String QUESTION = "flight";
+    /** A remote query that every node is allowed to send. */
+    private static final String QUERY = "flight";
 
     /**
      * The time after which an unanswered flood is aborted, because it no longer measures anything.
      */
-    private static final int PATIENCE_MILLIS = 8_000;
+    private static final int TIMEOUT_MILLIS = 8_000;
 
     Flooder.Sender of(Flooder.Kind kind) throws IOException {
-        var stores = TlsStores.in(settings.enrolment());
+        var stores = TlsStores.in(settings.enrollment());
         if (kind == Flooder.Kind.HANDSHAKE) {
             return handshakes(stores);
         }
@@ -56,7 +55,7 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                         AkkaClusterManager.SYSTEM,
                         ConfigFactory.parseString("akka { loglevel = OFF, stdout-loglevel = OFF }")
                                 .withFallback(config));
-        var there =
+        var remote =
                 new Address(
                         "akka",
                         AkkaClusterManager.SYSTEM,
@@ -64,40 +63,39 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                         settings.clusterPort());
         var to =
                 system.actorSelection(
-                        there
+                        remote
                                 + (kind == Flooder.Kind.JOIN
                                         ? "/system/cluster/core/daemon"
                                         : "/user/answers"));
-        Object message = kind == Flooder.Kind.JOIN ? join(system) : QUESTION;
+        Object message = kind == Flooder.Kind.JOIN ? join(system) : QUERY;
         if (!Await.until(
                 Duration.ofMinutes(1),
                 () ->
                         Patterns.ask(to, message, Duration.ofSeconds(1))
-                                .handle((_, silent) -> silent == null)
+                                .handle((_, failure) -> failure == null)
                                 .toCompletableFuture()
                                 .join())) {
-            throw new IOException(connector.name() + " did not respond to a message of kind " + kind);
+            throw new IOException(
+                    connector.name() + " did not respond to a message of kind " + kind);
         }
-        var heard = new AtomicLong(System.nanoTime());
-        var ear =
+        var lastReplyAt = new AtomicLong(System.nanoTime());
+        var replyTo =
                 Adapter.toClassic(
                         Adapter.spawnAnonymous(
                                 system,
                                 Behaviors.receiveMessage(_ -> {
-                                    heard.set(System.nanoTime());
+                                    lastReplyAt.set(System.nanoTime());
                                     return Behaviors.same();
                                 })));
         return _ -> {
-            if ((System.nanoTime() - heard.get()) / 1_000_000 > PATIENCE_MILLIS) {
+            if ((System.nanoTime() - lastReplyAt.get()) / 1_000_000 > TIMEOUT_MILLIS) {
                 throw new IOException(connector.name() + " stopped responding during the flood");
             }
-            to.tell(message, ear);
+            to.tell(message, replyTo);
         };
     }
 
-    /**
-     * Builds the same {@code InitJoin} message that Akka sends when a node joins a cluster.
-     */
+    /** Builds the same {@code InitJoin} message that Akka sends when a node joins a cluster. */
     private static Object join(ActorSystem system) {
         var cluster = Cluster.get(system);
         var all = system.settings().config();
@@ -113,7 +111,8 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
     }
 
     /**
-     * Returns a sender that performs full TLS handshakes. They run sequentially, so the actual rate is lower than the requested rate.
+     * Returns a sender that performs full TLS handshakes. They run sequentially, so the actual rate
+     * is lower than the requested rate.
      */
     private Flooder.Sender handshakes(TlsStores stores) throws IOException {
         var sockets = TlsContexts.of(stores).getSocketFactory();
@@ -122,8 +121,8 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                         connector.fabricAddress().toInetAddress(), settings.clusterPort());
         return _ -> {
             try (var socket = (SSLSocket) sockets.createSocket()) {
-                socket.setSoTimeout(PATIENCE_MILLIS);
-                socket.connect(to, PATIENCE_MILLIS);
+                socket.setSoTimeout(TIMEOUT_MILLIS);
+                socket.connect(to, TIMEOUT_MILLIS);
                 socket.startHandshake();
                 socket.getSession().invalidate();
             }

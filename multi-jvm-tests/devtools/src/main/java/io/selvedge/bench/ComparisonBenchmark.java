@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Table;
-import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.InterruptGuard;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,26 +15,32 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Runs a benchmark that compares Selvedge with other software, and prints the measurements and their ratios.
+ * Runs a benchmark that compares Selvedge with other software, and prints the measurements and
+ * their ratios.
  */
 final class ComparisonBenchmark {
     private ComparisonBenchmark() {}
 
     /**
      * Runs the benchmark on the current build, prints the results and returns the exit code.
-     * @param wanted the ratios to report, each given as its name, the numerator's measurement name and the denominator's measurement name
+     *
+     * @param ratioSpecs the ratios to report, each given as its name, the numerator's measurement
+     *     name and the denominator's measurement name
      */
     static int run(
-            Benchmark benchmark, List<List<String>> wanted, OutputOption output, PrintWriter out) {
-        try (var _ = new Interruptible();
-                var current = Checkout.current()) {
-            var figures = benchmark.measure(current);
+            Benchmark benchmark,
+            List<List<String>> ratioSpecs,
+            OutputOption output,
+            PrintWriter out) {
+        try (var _ = new InterruptGuard();
+                var current = GitCheckout.current()) {
+            var results = benchmark.measure(current);
             var values =
-                    figures.stream()
+                    results.stream()
                             .collect(Collectors.toMap(Measurement::name, Measurement::value));
             var ratios = new LinkedHashMap<String, Object>();
             var table = new Table("", "RATIO");
-            for (var ratio : wanted) {
+            for (var ratio : ratioSpecs) {
                 double value =
                         Math.round(
                                         10_000
@@ -44,7 +50,9 @@ final class ComparisonBenchmark {
                 ratios.put(ratio.getFirst(), value);
                 table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
             }
-            var measured = new Comparison(new Series(current.name(), List.of(figures)), null);
+            var measured =
+                    new BuildComparison(
+                            new MeasurementSeries(current.name(), List.of(results)), null);
             var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
             document.putAll(measured.document());
             output.print(out, () -> measured.table() + "\n" + table, () -> document);

@@ -17,29 +17,30 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Opens 1,000 connections per second from a pod to a ClusterIP while the service's endpoints change. The endpoints rotate between a pod on the same node, a pod in the cloud, and both.
+ * Opens 1,000 connections per second from a pod to a ClusterIP while the service's endpoints
+ * change. The endpoints rotate between a pod on the same node, a pod in the cloud, and both.
  */
 record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
     private static final String CLUSTER_IP = "10.96.0.99";
     private static final int PORT = 9000;
-    private static final int RATE = 1_000;
-    private static final int SECONDS = 20;
+    private static final int CONNECTIONS_PER_SECOND = 1_000;
+    private static final int DURATION_SECONDS = 20;
     private static final int THREADS = 20;
-    private static final int PATIENCE_MILLIS = 900;
+    private static final int TIMEOUT_MILLIS = 900;
 
     List<Measurement> measure() throws IOException {
-        var near = pod("edge1-b");
-        var far = pod("cloud1-a");
+        var localPod = pod("edge1-b");
+        var cloudPod = pod("cloud1-a");
         var specs =
-                Stream.of(List.of(near), List.of(near, far), List.of(far))
+                Stream.of(List.of(localPod), List.of(localPod, cloudPod), List.of(cloudPod))
                         .map(pods -> SyntheticServices.spec("called", CLUSTER_IP, PORT, pods))
                         .toList();
         try (var _ = serve("edge1-b");
                 var _ = serve("cloud1-a")) {
-            edge.tell(specs.getLast());
+            edge.sendUpdate(specs.getLast());
             long start = System.nanoTime();
             var failed = new AtomicInteger();
-            var callers =
+            var clients =
                     lab.netns("edge1-a")
                             .inside(() ->
                                     IntStream.range(0, THREADS)
@@ -47,24 +48,27 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
                                                     Thread.ofPlatform()
                                                             .daemon()
                                                             .start(() ->
-                                                                    call(start, first, failed)))
+                                                                    runClient(
+                                                                            start, first, failed)))
                                             .toList());
             int changes = 0;
-            while (callers.stream().anyMatch(Thread::isAlive)) {
-                edge.tell(specs.get(changes++ % specs.size()));
+            while (clients.stream().anyMatch(Thread::isAlive)) {
+                edge.sendUpdate(specs.get(changes++ % specs.size()));
             }
             return List.of(
                     new Measurement(
                             "connections",
                             "connection rate while endpoints change",
                             Unit.RATE,
-                            RATE * SECONDS * 1e9 / (System.nanoTime() - start)),
-                    new Measurement(
-                            "connectionChanges", "  endpoint changes", Unit.PIECES, changes),
+                            CONNECTIONS_PER_SECOND
+                                    * DURATION_SECONDS
+                                    * 1e9
+                                    / (System.nanoTime() - start)),
+                    new Measurement("connectionChanges", "  endpoint changes", Unit.COUNT, changes),
                     new Measurement(
                             "connectionsFailed",
                             "  connections that failed or needed a second SYN",
-                            Unit.PIECES,
+                            Unit.COUNT,
                             failed.get()));
         }
     }
@@ -74,7 +78,7 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
     }
 
     private ServerSocket serve(String pod) {
-        var server = lab.netns(pod).inside(() -> new ServerSocket(PORT, RATE));
+        var server = lab.netns(pod).inside(() -> new ServerSocket(PORT, CONNECTIONS_PER_SECOND));
         Thread.ofPlatform()
                 .daemon()
                 .start(() -> {
@@ -89,12 +93,15 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
         return server;
     }
 
-    private static void call(long start, int first, AtomicInteger failed) {
-        for (long number = first; number < RATE * SECONDS; number += THREADS) {
-            LockSupport.parkNanos(start + number * 1_000_000_000 / RATE - System.nanoTime());
+    private static void runClient(long start, int first, AtomicInteger failed) {
+        for (long number = first;
+                number < CONNECTIONS_PER_SECOND * DURATION_SECONDS;
+                number += THREADS) {
+            LockSupport.parkNanos(
+                    start + number * 1_000_000_000 / CONNECTIONS_PER_SECOND - System.nanoTime());
             try (var socket = new Socket()) {
-                socket.setSoTimeout(PATIENCE_MILLIS);
-                socket.connect(new InetSocketAddress(CLUSTER_IP, 80), PATIENCE_MILLIS);
+                socket.setSoTimeout(TIMEOUT_MILLIS);
+                socket.connect(new InetSocketAddress(CLUSTER_IP, 80), TIMEOUT_MILLIS);
                 if (socket.getInputStream().readAllBytes().length != 1) {
                     failed.incrementAndGet();
                 }

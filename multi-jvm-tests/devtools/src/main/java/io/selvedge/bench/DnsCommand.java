@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -12,12 +12,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge bench dns}, which compares the CPU cost of DNS queries on an edge with that of other DNS servers. Requires root and two CPUs.
+ * Implements {@code selvedge bench dns}, which compares the CPU cost of DNS queries on an edge with
+ * that of other DNS servers. Requires root and two CPUs.
  */
 @Command(
         name = "dns",
         description =
-                "Compare DNS queries per CPU second with CoreDNS, Knot and Unbound." + " Takes about ten minutes.",
+                "Compare DNS queries per CPU second with CoreDNS, Knot and Unbound."
+                        + " Takes about ten minutes.",
         footer = "  selvedge bench dns -o json")
 final class DnsCommand implements Callable<Integer> {
     private static final List<List<String>> RATIOS =
@@ -33,6 +35,9 @@ final class DnsCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         return ComparisonBenchmark.run(
-                new DnsLab(new Progress(System.err)), RATIOS, output, spec.commandLine().getOut());
+                new DnsBenchmark(new ProgressPrinter(System.err)),
+                RATIOS,
+                output,
+                spec.commandLine().getOut());
     }
 }

@@ -13,40 +13,51 @@ import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 
 /**
- * Runs dnsperf(1) against a DNS server, with the server pinned to the first CPU and dnsperf to the second.
- * @param names the file that lists the DNS queries
+ * Runs dnsperf(1) against a DNS server, with the server pinned to the first CPU and dnsperf to the
+ * second.
+ *
+ * @param queryFile the file that lists the DNS queries
  */
-record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, ProcessFiles process) {
-    private static final Pattern ANSWERED =
+record DnsPerf(
+        Netns netns,
+        Path queryFile,
+        String server,
+        InetSocketAddress address,
+        ProcessStats process) {
+    private static final Pattern ANSWERED_PATTERN =
             Pattern.compile("Response codes: +NOERROR (\\d+) \\(100.00%\\)\n");
-    private static final Pattern LOST = Pattern.compile("Queries lost: +(\\d+)");
+    private static final Pattern LOST_PATTERN = Pattern.compile("Queries lost: +(\\d+)");
 
     DnsPerf {
-        Exec.must(List.of("taskset", "-a", "-p", "-c", "0", String.valueOf(process.id())), "");
+        Exec.runOrThrow(
+                List.of("taskset", "-a", "-p", "-c", "0", String.valueOf(process.id())), "");
     }
 
     /**
-     * Returns the number of answers per second of the server's CPU time, with 100 queries in flight.
+     * Returns the number of answers per second of the server's CPU time, with 100 queries in
+     * flight.
      */
     double perCpuSecond(String mode, int seconds) {
-        var before = process.time();
-        var said = run("-m", mode, "-l", "" + seconds, "-q", "100");
-        return answered(said) * 1e9 / (double) process.time().minus(before).toNanos();
+        var before = process.cpuTime();
+        var output = run("-m", mode, "-l", "" + seconds, "-q", "100");
+        return answered(output) * 1e9 / (double) process.cpuTime().minus(before).toNanos();
     }
 
     /**
-     * Returns the 99th percentile of DNS latency in seconds, at the given number of queries per second. A lost query counts as five seconds.
+     * Returns the 99th percentile of DNS latency in seconds, at the given number of queries per
+     * second. A lost query counts as five seconds.
      */
     double p99(int rate, int seconds) {
-        var said = run("-v", "-l", "" + seconds, "-Q", "" + rate, "-q", "2000");
+        var output = run("-v", "-l", "" + seconds, "-Q", "" + rate, "-q", "2000");
         var lost =
-                LOST.matcher(said)
+                LOST_PATTERN
+                        .matcher(output)
                         .results()
                         .mapToLong(found -> Long.parseLong(found.group(1)))
                         .sum();
         var times =
                 DoubleStream.concat(
-                                said.lines()
+                                output.lines()
                                         .filter(line -> line.startsWith("> NOERROR"))
                                         .mapToDouble(line ->
                                                 Double.parseDouble(
@@ -55,24 +66,25 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
                         .sorted()
                         .toArray();
         if (times.length < 0.95 * rate * seconds) {
-            throw new LabException("dnsperf sent fewer than 95% of the queries required for the requested rate");
+            throw new LabException(
+                    "dnsperf sent fewer than 95% of the queries required for the requested rate");
         }
         return times[times.length * 99 / 100];
     }
 
-    private long answered(String said) {
-        var found = ANSWERED.matcher(said);
+    private long answered(String output) {
+        var found = ANSWERED_PATTERN.matcher(output);
         if (!found.find()) {
             throw new LabException(
                     "%s did not answer all queries with NOERROR:\n%s"
                             .formatted(
                                     server,
-                                    said.substring(Math.max(0, said.indexOf("Statistics")))));
+                                    output.substring(Math.max(0, output.indexOf("Statistics")))));
         }
         return Long.parseLong(found.group(1));
     }
 
-    private String run(String... more) {
+    private String run(String... options) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -83,12 +95,12 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
                                 "-c",
                                 "4",
                                 "-d",
-                                names.toString(),
+                                queryFile.toString(),
                                 "-s",
-                                at.getAddress().getHostAddress(),
+                                address.getAddress().getHostAddress(),
                                 "-p",
-                                "" + at.getPort()));
-        command.addAll(List.of(more));
-        return Exec.must(netns.command(command), "");
+                                "" + address.getPort()));
+        command.addAll(List.of(options));
+        return Exec.runOrThrow(netns.command(command), "");
     }
 }

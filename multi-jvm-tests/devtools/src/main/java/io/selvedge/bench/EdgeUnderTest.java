@@ -34,22 +34,23 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * Controls a real edge node for which the benchmark acts as both authority and connector: it signs service records and sends them through the tunnel. As for kube-proxy, the latency of a change is measured from the moment when the update is sent to the node.
+ * Controls a real edge node for which the benchmark acts as both authority and connector: it signs
+ * service records and sends them through the tunnel. As for kube-proxy, the latency of a change is
+ * measured from the moment when the update is sent to the node.
  */
 final class EdgeUnderTest implements AutoCloseable {
     private static final String EDGE = "edge1";
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final Duration SETTLING = Duration.ofSeconds(75);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(75);
 
     /**
-     * The pause after each update, which prevents the node's per-sender rate limit from dropping updates.
+     * The pause after each update, which prevents the node's per-sender rate limit from dropping
+     * updates.
      */
-    private static final Duration PACE = Duration.ofMillis(25);
+    private static final Duration SEND_INTERVAL = Duration.ofMillis(25);
 
-    /**
-     * The period during which the node must use less than 10% of a CPU to count as idle.
-     */
-    private static final Duration REST = Duration.ofSeconds(3);
+    /** The period during which the node must use less than 10% of a CPU to count as idle. */
+    private static final Duration IDLE_PERIOD = Duration.ofSeconds(3);
 
     private final Lab lab;
     private final Signer authority;
@@ -59,9 +60,9 @@ final class EdgeUnderTest implements AutoCloseable {
     private final NftCommitCounter commits;
     private final String cluster;
     private long sequence;
-    private int known;
+    private int storedServices;
     private int changes;
-    private int changed;
+    private int lastChanged;
 
     EdgeUnderTest(Lab lab) throws IOException {
         this.lab = lab;
@@ -86,90 +87,93 @@ final class EdgeUnderTest implements AutoCloseable {
         return new InetSocketAddress(lab.fabric().member(node).fabricAddress(), port);
     }
 
-    NetworkProcesses processes() {
-        return NetworkProcesses.of(lab.netns(EDGE));
+    NetnsProcesses processes() {
+        return NetnsProcesses.of(lab.netns(EDGE));
     }
 
     EdgeUnderTest stop() {
         lab.process(EDGE).kill();
-        lab.netns(EDGE).must("nft", "delete table " + NftServiceTable.TABLE);
+        lab.netns(EDGE).runOrThrow("nft", "delete table " + NftServiceTable.TABLE);
         return this;
     }
 
     /**
-     * Writes the missing service records directly to the edge's record store, as if the edge had received them by gossip.
+     * Writes the missing service records directly to the edge's record store, as if the edge had
+     * received them by gossip.
      */
-    EdgeUnderTest learn(SyntheticServices crowd) throws IOException {
+    EdgeUnderTest preload(SyntheticServices services) throws IOException {
         try (var file =
                 RecordFile.open(
                         settings.dataDir().resolve("records"),
                         new SecureRandom(),
                         new RecordVerifier())) {
             file.append(
-                    IntStream.range(known, crowd.size())
+                    IntStream.range(storedServices, services.size())
                             .mapToObj(service -> sign(SyntheticServices.spec(cluster, service, 0)))
                             .toList());
         }
-        known = crowd.size();
+        storedServices = services.size();
         return this;
     }
 
     /**
-     * Starts the edge, waits until it is idle, and returns the seconds that it took to install its service rules.
+     * Starts the edge, waits until it is idle, and returns the seconds that it took to install its
+     * service rules.
      */
     double start() {
         double seconds = commits.untilServing(lab.process(EDGE)::start);
         await(() -> lab.status(EDGE) != null);
-        Await.pass(Duration.ofSeconds(10)); // Give the edge time to detect that its peers are down.
-        awaitRest();
+        Await.sleep(
+                Duration.ofSeconds(10)); // Give the edge time to detect that its peers are down.
+        awaitIdle();
         return seconds;
     }
 
     double settledRss() {
-        Await.pass(SETTLING);
+        Await.sleep(SETTLE_TIME);
         var jvm = processes().jvm();
-        return ServiceLab.median(
+        return ServiceBenchmark.median(
                 DoubleStream.generate(
                                 () -> {
-                                    Await.pass(Duration.ofSeconds(1));
+                                    Await.sleep(Duration.ofSeconds(1));
                                     return (double) jvm.bytes("VmRSS");
                                 })
                         .limit(15));
     }
 
     /**
-     * Deletes the edge's nftables service table and returns the seconds until the edge has restored it.
+     * Deletes the edge's nftables service table and returns the seconds until the edge has restored
+     * it.
      */
     double reload() {
         var netns = lab.netns(EDGE);
         var request = "delete table " + NftServiceTable.TABLE;
-        double seconds = commits.untilServing(() -> netns.must("nft", request));
-        awaitRest();
+        double seconds = commits.untilServing(() -> netns.runOrThrow("nft", request));
+        awaitIdle();
         return seconds;
     }
 
     /**
-     * Waits until the edge is idle, so that follow-up work such as a second check of the table does not affect the next measurement.
+     * Waits until the edge is idle, so that follow-up work such as a second check of the table does
+     * not affect the next measurement.
      */
-    private void awaitRest() {
+    private void awaitIdle() {
         await(() -> {
-            var before = processes().time();
-            Await.pass(REST);
-            return processes().time().minus(before).compareTo(REST.dividedBy(10)) < 0;
+            var before = processes().cpuTime();
+            Await.sleep(IDLE_PERIOD);
+            return processes().cpuTime().minus(before).compareTo(IDLE_PERIOD.dividedBy(10)) < 0;
         });
     }
 
-    /**
-     * Changes the address of one pod and returns the seconds until the change is in the kernel.
-     */
-    double change(SyntheticServices crowd) {
-        changed = changes * 7_919 % crowd.size();
-        return tell(SyntheticServices.spec(cluster, changed, ++changes));
+    /** Changes the address of one pod and returns the seconds until the change is in the kernel. */
+    double change(SyntheticServices services) {
+        lastChanged = changes * 7_919 % services.size();
+        return sendUpdate(SyntheticServices.spec(cluster, lastChanged, ++changes));
     }
 
-    double tell(ServiceSpec spec) {
+    double sendUpdate(ServiceSpec spec) {
         var datagram =
-                SignedDatagram.seal(
+                SignedDatagram.sign(
                         connector.signer(), new GossipMessage.Push(List.of(sign(spec).bytes())));
         double seconds =
                 commits.untilNext(() -> {
@@ -179,25 +183,29 @@ final class EdgeUnderTest implements AutoCloseable {
                         throw new UncheckedIOException(failed);
                     }
                 });
-        LockSupport.parkNanos(PACE.toNanos());
+        LockSupport.parkNanos(SEND_INTERVAL.toNanos());
         return seconds;
     }
 
     /**
      * Verifies that the kernel has all service endpoints and the latest change.
+     *
      * @throws LabException if either is missing
      */
-    void confirm() {
-        var held = lab.netns(EDGE).must("nft", "list map " + NftServiceTable.TABLE + " to_tcp4");
-        if (held.split(" \\. 8080", -1).length <= known * SyntheticServices.PODS
+    void verifyKernelState() {
+        var serviceMap =
+                lab.netns(EDGE).runOrThrow("nft", "list map " + NftServiceTable.TABLE + " to_tcp4");
+        if (serviceMap.split(" \\. 8080", -1).length <= storedServices * SyntheticServices.PODS
                 || !Pattern.compile(
-                                SyntheticServices.clusterIp(changed)
+                                SyntheticServices.clusterIp(lastChanged)
                                         + " . 80 . \\d+ : "
-                                        + SyntheticServices.address(changed, 0, changes)
+                                        + SyntheticServices.address(lastChanged, 0, changes)
                                         + " ")
-                        .matcher(held)
+                        .matcher(serviceMap)
                         .find()) {
-            throw new LabException("the measurement is invalid: the nftables service map lacks endpoints" + " or the latest change");
+            throw new LabException(
+                    "the measurement is invalid: the nftables service map lacks endpoints"
+                            + " or the latest change");
         }
     }
 
@@ -210,7 +218,8 @@ final class EdgeUnderTest implements AutoCloseable {
     }
 
     private static void await(BooleanSupplier condition) {
-        Await.require(PATIENCE, EDGE + " did not become ready and idle before the timeout", condition);
+        Await.require(
+                TIMEOUT, EDGE + " did not become ready and idle before the timeout", condition);
     }
 
     @Override

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.driver.ipsec.Charon;
+import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
-import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.OwnIkeKey;
 import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
@@ -26,33 +26,35 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Emulates a group of edges that share one address, each with its own key. One IKE daemon negotiates all their tunnels, and the kernel answers probes for them. Groups are small because a daemon's cost per tunnel grows with its number of tunnels.
+ * Emulates a group of edges that share one address, each with its own key. One IKE daemon
+ * negotiates all their tunnels, and the kernel answers probes for them. Groups are small because a
+ * daemon's cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
     static final int EDGES = 50;
 
     static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
 
-    /**
-     * The maximum number of IKE negotiations in progress at the same time.
-     */
-    private static final int AT_ONCE = 5;
+    /** The maximum number of IKE negotiations in progress at the same time. */
+    private static final int MAX_PENDING = 5;
 
     private final List<OwnIkeKey> keys;
     private final List<Connection> connections;
-    private final Charon charon;
+    private final CharonDaemon charon;
     private final CharonIpsec daemon;
 
     /**
-     * Creates the site's network namespace and attaches it to a LAN. The namespace is removed together with the lab.
-     * @param box the network namespace that contains the LAN's bridge
-     * @param outside the site's address on that LAN, in a /24 subnet
+     * Creates the site's network namespace and attaches it to a LAN. The namespace is removed
+     * together with the lab.
+     *
+     * @param lanNetns the network namespace that contains the LAN's bridge
+     * @param lanAddress the site's address on that LAN, in a /24 subnet
      */
     EmulatedSite(
             Lab lab,
             String name,
-            Netns box,
-            IpAddress outside,
+            Netns lanNetns,
+            IpAddress lanAddress,
             List<Connection> connections,
             List<OwnIkeKey> keys) {
         this.keys = keys;
@@ -60,67 +62,66 @@ final class EmulatedSite implements AutoCloseable {
         // find it.
         this.connections =
                 connections.stream()
-                        .map(each -> each.between(outside, each.remoteAddresses()))
+                        .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))
                         .toList();
-        var host = new Netns(box.name() + "-" + name);
-        Exec.must(List.of("ip", "netns", "add", host.name()), "");
-        Exec.must(
-                List.of("ip", "-n", box.name(), "-batch", "-"),
+        var host = new Netns(lanNetns.name() + "-" + name);
+        Exec.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
+        Exec.runOrThrow(
+                List.of("ip", "-n", lanNetns.name(), "-batch", "-"),
                 "link add %s master lan up type veth peer name eth0 netns %s\n"
                         .formatted(name, host.name()));
         var addresses =
                 connections.stream()
                         .flatMap(each -> each.localSelectors().stream())
-                        .map(cidr -> Objects.requireNonNullElse(cidr.probe(), cidr.base()))
+                        .map(cidr -> Objects.requireNonNullElse(cidr.probeAddress(), cidr.base()))
                         .map(address -> "address add " + address + "/32 dev own\n")
                         .collect(Collectors.joining());
-        Exec.must(
+        Exec.runOrThrow(
                 List.of("ip", "-n", host.name(), "-batch", "-"),
                 "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
-                        .formatted(outside, addresses));
+                        .formatted(lanAddress, addresses));
         charon =
-                new Charon(
+                new CharonDaemon(
                         new CharonSettings(
                                 lab.files().resolve(name), CHARON, host.command(List.of())),
-                        Esp.AUTO);
+                        EspBackend.AUTO);
         daemon = new CharonIpsec(charon, keys);
     }
 
-    /**
-     * Starts a new IKE daemon without any tunnels, and loads the keys and connections into it.
-     */
-    void begin() throws IOException {
+    /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */
+    void restartDaemon() throws IOException {
         charon.stop();
-        var wanted = new TreeMap<String, Planned<IpsecResource>>();
+        var desired = new TreeMap<String, Planned<IpsecResource>>();
         Stream.<IpsecResource>concat(
                         keys.stream().map(key -> new IpsecResource.OwnKey(key.publicKey())),
                         connections.stream())
                 .forEach(resource ->
-                        wanted.put(
+                        desired.put(
                                 resource.key(),
                                 new Planned<>(resource, new Reason("emulated", List.of()))));
-        daemon.apply(Diff.between(daemon.observe(), wanted));
+        daemon.apply(Diff.between(daemon.observe(), desired));
     }
 
     /**
-     * Initiates a limited number of the missing tunnels and returns the number of established tunnels.
+     * Initiates a limited number of the missing tunnels and returns the number of established
+     * tunnels.
      */
     long connect() throws IOException {
-        var all = daemon.associations();
-        long standing =
+        var all = daemon.listSas();
+        long established =
                 all.stream()
                         .filter(each -> !each.children().isEmpty())
                         .map(IkeSa::connection)
                         .distinct()
                         .count();
-        var begun = all.stream().map(IkeSa::connection).collect(Collectors.toSet());
-        long room = AT_ONCE - (begun.size() - standing);
+        var initiated = all.stream().map(IkeSa::connection).collect(Collectors.toSet());
+        long freeSlots = MAX_PENDING - (initiated.size() - established);
         for (var connection : connections) {
-            if (!begun.contains(connection.name()) && room-- > 0) {
+            if (!initiated.contains(connection.name()) && freeSlots-- > 0) {
                 daemon.initiate(connection);
             }
         }
-        return standing;
+        return established;
     }
 
     @Override

@@ -34,34 +34,39 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A benchmark process that uses a valid node key to flood a connector with varying messages of one kind, until the process is killed.
+ * A benchmark process that uses a valid node key to flood a connector with varying messages of one
+ * kind, until the process is killed.
  */
 final class Flooder {
     /**
-     * The number of distinct messages in a flood. It exceeds both the receiver's cache of verified messages and the number that the receiver accepts from one sender per minute.
+     * The number of distinct messages in a flood. It exceeds both the receiver's cache of verified
+     * messages and the number that the receiver accepts from one sender per minute.
      */
-    private static final int DIFFERENT = 2_400;
+    private static final int DISTINCT_MESSAGES = 2_400;
 
     /**
-     * The version epoch for flood messages, higher than any epoch that the node or an earlier flood has used.
+     * The version epoch for flood messages, higher than any epoch that the node or an earlier flood
+     * has used.
      */
     @SuppressWarnings("TimeInStaticInitializer") // Each process runs only one flood.
     private static final long EPOCH = Instant.now().getEpochSecond();
 
-    private static final int REPORTS = 32;
+    private static final int REPORTS_PER_BATCH = 32;
     private static final Scope FABRIC = new Scope.Fabric();
 
     /**
-     * The component of a connector that handles a flood message: the node agent ({@code FABRIC}), the Akka cluster, or the tunnel layer.
+     * The component of a connector that handles a flood message: the node agent ({@code FABRIC}),
+     * the Akka cluster, or the tunnel layer.
      */
-    enum Plane {
+    enum Component {
         FABRIC,
         CLUSTER,
         TUNNELS
     }
 
     /**
-     * The kinds of message with which a connector can be flooded, grouped by the component that handles them.
+     * The kinds of message with which a connector can be flooded, grouped by the component that
+     * handles them.
      */
     enum Kind {
         SUMMARY,
@@ -79,29 +84,25 @@ final class Flooder {
         QUESTION,
         JOIN,
         STUN,
-        KNOCK,
+        IKE_PROBE,
         INIT,
         REKEY,
         ECHO,
         TUNNEL;
 
-        Plane plane() {
+        Component component() {
             return compareTo(STUN) >= 0
-                    ? Plane.TUNNELS
-                    : compareTo(HANDSHAKE) >= 0 ? Plane.CLUSTER : Plane.FABRIC;
+                    ? Component.TUNNELS
+                    : compareTo(HANDSHAKE) >= 0 ? Component.CLUSTER : Component.FABRIC;
         }
 
-        /**
-         * Returns all message kinds that the same component handles, including this kind.
-         */
-        List<Kind> siblings() {
-            return Stream.of(values()).filter(each -> each.plane() == plane()).toList();
+        /** Returns all message kinds that the same component handles, including this kind. */
+        List<Kind> sameComponent() {
+            return Stream.of(values()).filter(each -> each.component() == component()).toList();
         }
     }
 
-    /**
-     * Sends one flood message.
-     */
+    /** Sends one flood message. */
     @FunctionalInterface
     interface Sender {
         void send(long number) throws IOException;
@@ -110,17 +111,18 @@ final class Flooder {
     private Flooder() {}
 
     /**
-     * Starts a flood. The arguments are the node's configuration file, the message kind and the number of messages per second. Prints one line when the flood starts.
+     * Starts a flood. The arguments are the node's configuration file, the message kind and the
+     * number of messages per second. Prints one line when the flood starts.
      */
     public static void main(String[] arguments) throws IOException {
 
         var settings = NodeSettings.load(Path.of(arguments[0]));
-        var self = Identity.load(settings.enrolment());
+        var self = Identity.load(settings.enrollment());
         var kind = Kind.valueOf(arguments[1]);
         int rate = Integer.parseInt(arguments[2]);
-        long pause = TimeUnit.SECONDS.toNanos(1) / rate;
+        long intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
         var sender =
-                switch (kind.plane()) {
+                switch (kind.component()) {
                     case FABRIC -> datagrams(settings, self, kind);
                     case CLUSTER ->
                             new ClusterFlooder(settings, self.grant(), connector(self)).of(kind);
@@ -129,7 +131,7 @@ final class Flooder {
         System.out.println(kind);
         long start = System.nanoTime();
         for (long sent = 0; !Thread.interrupted(); sent++) {
-            LockSupport.parkNanos(start + sent * pause - System.nanoTime());
+            LockSupport.parkNanos(start + sent * intervalNanos - System.nanoTime());
             sender.send(sent);
         }
     }
@@ -137,7 +139,7 @@ final class Flooder {
     private static Sender datagrams(NodeSettings settings, Identity self, Kind kind)
             throws IOException {
         var all =
-                IntStream.rangeClosed(1, DIFFERENT)
+                IntStream.rangeClosed(1, DISTINCT_MESSAGES)
                         .mapToObj(i -> datagram(self, kind, i).toArray())
                         .toList();
         var to =
@@ -147,26 +149,29 @@ final class Flooder {
                                 ? settings.gatewayPort()
                                 : settings.controlPort());
         var socket = DatagramChannel.open().bind(at(self.grant(), 0));
-        return number -> socket.send(ByteBuffer.wrap(all.get((int) (number % DIFFERENT))), to);
+        return number ->
+                socket.send(ByteBuffer.wrap(all.get((int) (number % DISTINCT_MESSAGES))), to);
     }
 
     private static Bytes datagram(Identity self, Kind kind, int number) {
-        var brief = hash(GossipMessage.SHORT_SIZE, number);
+        var shortHash = hash(GossipMessage.SHORT_SIZE, number);
         var hash = hash(GossipMessage.HASH_SIZE, number);
         var version = new Version(EPOCH, number);
         Function<GossipMessage, Bytes> gossip =
-                message -> SignedDatagram.seal(self.signer(), message);
+                message -> SignedDatagram.sign(self.signer(), message);
         Function<ReportMessage, Bytes> report =
                 message ->
-                        Envelope.seal(
+                        Envelope.sign(
                                 Envelope.Kind.REPORTS,
                                 self.signer(),
                                 ReportMessageCodec.encode(message));
         return switch (kind) {
-            case SUMMARY -> gossip.apply(new GossipMessage.Summary(brief, brief, brief));
-            case AGREED -> gossip.apply(new GossipMessage.Agreed(brief));
+            case SUMMARY ->
+                    gossip.apply(new GossipMessage.Summary(shortHash, shortHash, shortHash));
+            case AGREED -> gossip.apply(new GossipMessage.Agreed(shortHash));
             case INTERESTS ->
-                    gossip.apply(new GossipMessage.Interests(true, brief, null, null, Bytes.EMPTY));
+                    gossip.apply(
+                            new GossipMessage.Interests(true, shortHash, null, null, Bytes.EMPTY));
             case BUCKETS -> gossip.apply(new GossipMessage.Buckets(null, 1, 0, hash));
             case DIGESTS ->
                     gossip.apply(
@@ -180,7 +185,7 @@ final class Flooder {
                                     FABRIC,
                                     null,
                                     null,
-                                    List.of(new GossipMessage.Held(hash, version, hash))));
+                                    List.of(new GossipMessage.ListedRecord(hash, version, hash))));
             case PUSH -> gossip.apply(new GossipMessage.Push(List.of(endpoint(self, version))));
             case PULL ->
                     gossip.apply(
@@ -190,15 +195,17 @@ final class Flooder {
             case DETOUR -> gossip.apply(new GossipMessage.Detour());
             case BATCH -> report.apply(batch(number));
             case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
-            default -> throw new IllegalArgumentException(kind + " is not a message kind that the node agent handles");
+            default ->
+                    throw new IllegalArgumentException(
+                            kind + " is not a message kind that the node agent handles");
         };
     }
 
     private static Bytes endpoint(Identity self, Version version) {
-        var says =
+        var payload =
                 new Payload.Endpoint(List.of(IpAddress.parse("192.168.0.2")), 500, "userspace", 1);
         return self.signer()
-                .sign(self.subject(), new Scope.OfNode(self.subject()), version, says)
+                .sign(self.subject(), new Scope.OfNode(self.subject()), version, payload)
                 .bytes();
     }
 
@@ -208,9 +215,9 @@ final class Flooder {
 
     private static NodeGrant connector(Identity self) {
         return self.records().stream()
-                .flatMap(record -> record.statement().stream())
-                .flatMap(said ->
-                        said.payload() instanceof NodeGrant grant
+                .flatMap(record -> record.decode().stream())
+                .flatMap(decoded ->
+                        decoded.payload() instanceof NodeGrant grant
                                         && grant.isConnector()
                                         && !grant.name().equals(self.grant().name())
                                 ? Stream.of(grant)
@@ -224,15 +231,17 @@ final class Flooder {
     }
 
     /**
-     * Builds a full batch of reports. The journal treats each batch as new even if earlier batches were lost, until the flood starts to repeat its messages.
+     * Builds a full batch of reports. The journal treats each batch as new even if earlier batches
+     * were lost, until the flood starts to repeat its messages.
      */
     private static ReportMessage batch(int number) {
-        long first = (long) number * REPORTS;
+        long first = (long) number * REPORTS_PER_BATCH;
         var report =
                 new TimestampedReport(
                         Instant.now(),
                         Hlc.ZERO,
                         new Report.Gap(Report.Gap.Why.NO_ROOM, 1, Hlc.ZERO));
-        return new ReportMessage.Batch(EPOCH, first, first, Collections.nCopies(REPORTS, report));
+        return new ReportMessage.Batch(
+                EPOCH, first, first, Collections.nCopies(REPORTS_PER_BATCH, report));
     }
 }

@@ -2,19 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code selvedge bench footprint}, which measures the resources that an idle edge uses on its host. Requires root.
+ * Implements {@code selvedge bench footprint}, which measures the resources that an idle edge uses
+ * on its host. Requires root.
  */
 @Command(
         name = "footprint",
-        description = "Measure the memory, threads, CPU time and jar size of an idle edge in the" + " demo lab.",
+        description =
+                "Measure the memory, threads, CPU time and jar size of an idle edge in the"
+                        + " demo lab.",
         footer = "  selvedge bench footprint --against HEAD~1 --rounds 5")
 final class FootprintCommand extends BenchmarkCommand {
     @Override
-    Benchmark benchmark(Checkout current, Progress progress) {
-        return new EdgeFootprint(current.file("examples/demo"), progress);
+    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+        return new FootprintBenchmark(current.file("examples/demo"), progress);
     }
 }

@@ -9,31 +9,32 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * Measures how long iptables-restore alone takes to load rules like those of kube-proxy, with one chain per service and one per pod.
+ * Measures how long iptables-restore alone takes to load rules like those of kube-proxy, with one
+ * chain per service and one per pod.
  */
 record IptablesBaseline(Netns netns) {
-    List<Measurement> measure(SyntheticServices crowd) {
+    List<Measurement> measure(SyntheticServices services) {
         var chains = new StringBuilder(":SERVICES - [0:0]\n");
         var rules = new StringBuilder("-A PREROUTING -j SERVICES\n");
-        for (int service = 0; service < crowd.size(); service++) {
+        for (int service = 0; service < services.size(); service++) {
             rules.append(
                     "-A SERVICES -d %s/32 -p tcp --dport 80 -j S%d\n"
                             .formatted(SyntheticServices.clusterIp(service), service));
             write(service, 0, chains, rules);
         }
-        var figures =
+        var results =
                 List.of(
-                        crowd.seconds(
+                        services.seconds(
                                 "iptablesLoad",
                                 "  iptables-restore: full load",
                                 restore(chains, rules)),
-                        crowd.seconds(
+                        services.seconds(
                                 "iptablesChange",
                                 "    single change",
-                                ServiceLab.median(
+                                ServiceBenchmark.median(
                                         IntStream.rangeClosed(1, 3).mapToDouble(this::change))));
-        netns.must("nft", "flush ruleset");
-        return figures;
+        netns.runOrThrow("nft", "flush ruleset");
+        return results;
     }
 
     private double change(int service) {
@@ -43,7 +44,8 @@ record IptablesBaseline(Netns netns) {
         return restore(chains, rules);
     }
 
-    private static void write(int service, int life, StringBuilder chains, StringBuilder rules) {
+    private static void write(
+            int service, int generation, StringBuilder chains, StringBuilder rules) {
         chains.append(":S%d - [0:0]\n".formatted(service));
         for (int pod = 0; pod < SyntheticServices.PODS; pod++) {
             chains.append(":S%dP%d - [0:0]\n".formatted(service, pod));
@@ -54,14 +56,14 @@ record IptablesBaseline(Netns netns) {
                             service,
                             pod,
                             1.0 / (SyntheticServices.PODS - pod),
-                            SyntheticServices.address(service, pod, life)));
+                            SyntheticServices.address(service, pod, generation)));
         }
     }
 
     private double restore(CharSequence chains, CharSequence rules) {
         var text = "*nat\n" + chains + rules + "COMMIT\n";
         long start = System.nanoTime();
-        Exec.must(netns.command(List.of("iptables-restore", "--noflush")), text);
+        Exec.runOrThrow(netns.command(List.of("iptables-restore", "--noflush")), text);
         return (System.nanoTime() - start) / 1e9;
     }
 }

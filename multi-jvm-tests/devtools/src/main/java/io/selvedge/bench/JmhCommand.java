@@ -8,11 +8,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code selvedge bench jmh}, which runs JMH microbenchmarks for each step in a node's processing of records.
+ * Implements {@code selvedge bench jmh}, which runs JMH microbenchmarks for each step in a node's
+ * processing of records.
  */
 @Command(
         name = "jmh",
-        description = "Run JMH microbenchmarks for record processing: merge, digest, verify, view" + " and plan.",
+        description =
+                "Run JMH microbenchmarks for record processing: merge, digest, verify, view"
+                        + " and plan.",
         footer = {"  selvedge bench jmh", "  selvedge bench jmh 'Planner.*'"})
 final class JmhCommand implements Callable<Integer> {
     @Parameters(
@@ -22,13 +25,14 @@ final class JmhCommand implements Callable<Integer> {
     private String pattern = ".*";
 
     /**
-     * Runs the microbenchmarks through Maven, because they are test sources and need classes that JMH generates.
+     * Runs the microbenchmarks through Maven, because they are test sources and need classes that
+     * JMH generates.
      */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var here = Checkout.current()) {
+        try (var checkout = GitCheckout.current()) {
             return new ProcessBuilder(
-                            here.file("mvnw").toString(),
+                            checkout.file("mvnw").toString(),
                             "-q",
                             "-B",
                             "-pl",
@@ -38,7 +42,7 @@ final class JmhCommand implements Callable<Integer> {
                             "-Pbench",
                             "process-test-classes",
                             "-Dbench=" + pattern)
-                    .directory(here.file("").toFile())
+                    .directory(checkout.file("").toFile())
                     .inheritIO()
                     .start()
                     .waitFor();

@@ -7,7 +7,7 @@ import io.selvedge.lab.Exec;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -19,43 +19,46 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the real kube-proxy in nftables mode against the lab's API server, as a baseline for the service benchmark. It is configured to sync immediately after each change, and not periodically during the benchmark.
+ * Runs the real kube-proxy in nftables mode against the lab's API server, as a baseline for the
+ * service benchmark. It is configured to sync immediately after each change, and not periodically
+ * during the benchmark.
  */
 final class KubeProxyBaseline implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Pattern FULL_SYNC =
+    private static final Pattern FULL_SYNC_METRIC =
             Pattern.compile("kubeproxy_sync_full_proxy_rules_duration_seconds_sum.*IPv4.* (\\S+)");
 
     private final Lab lab;
     private final Netns netns;
-    private final KubernetesPrograms programs;
+    private final KubernetesBinaries programs;
     private final NftCommitCounter commits;
     private @Nullable Process process;
-    private int known;
+    private int createdServices;
     private int changes;
 
-    KubeProxyBaseline(Lab lab, Netns netns, KubernetesPrograms programs) {
+    KubeProxyBaseline(Lab lab, Netns netns, KubernetesBinaries programs) {
         this.lab = lab;
         this.netns = netns;
         this.programs = programs;
         this.commits = NftCommitCounter.in(netns);
     }
 
-    NetworkProcesses processes() {
-        return NetworkProcesses.of(netns);
+    NetnsProcesses processes() {
+        return NetnsProcesses.of(netns);
     }
 
     /**
-     * Starts kube-proxy and measures its startup and its full load. The full load time comes from kube-proxy's own metric, which excludes process startup and the initial API list requests.
+     * Starts kube-proxy and measures its startup and its full load. The full load time comes from
+     * kube-proxy's own metric, which excludes process startup and the initial API list requests.
      */
-    List<Measurement> start(SyntheticServices crowd) throws IOException {
-        crowd.create(lab, known);
-        known = crowd.size();
-        var folder = lab.files().resolve("kubernetes");
+    List<Measurement> start(SyntheticServices services) throws IOException {
+        services.create(lab, createdServices);
+        createdServices = services.size();
+        var directory = lab.files().resolve("kubernetes");
         var config =
                 Files.writeString(
-                        folder.resolve("proxy.yaml"),
+                        directory.resolve("proxy.yaml"),
 """
 apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -68,31 +71,33 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
 """
                                 .formatted(lab.kubeconfig()));
         long start = System.nanoTime();
-        var log = folder.resolve("proxy.log");
+        var log = directory.resolve("proxy.log");
         process = netns.start(log, programs.path("kube-proxy"), "--config=" + config);
         var started = process;
-        if (!Await.until(PATIENCE, () -> !started.isAlive() || fullSync() > 0)
+        if (!Await.until(TIMEOUT, () -> !started.isAlive() || fullSyncSeconds() > 0)
                 || !started.isAlive()) {
             throw new LabException("kube-proxy loads nothing:\n" + Files.readString(log));
         }
-        var figures =
+        var results =
                 List.of(
-                        crowd.seconds(
+                        services.seconds(
                                 "kubeProxyStart",
                                 "  kube-proxy: time from process start to installed rules",
                                 (System.nanoTime() - start) / 1e9),
-                        crowd.seconds("kubeProxyLoad", "    full load", fullSync()));
-        awaitRest();
-        return figures;
+                        services.seconds("kubeProxyLoad", "    full load", fullSyncSeconds()));
+        awaitIdle();
+        return results;
     }
 
     /**
-     * Returns the seconds that kube-proxy has spent on full syncs, or 0 before the first sync has finished.
+     * Returns the seconds that kube-proxy has spent on full syncs, or 0 before the first sync has
+     * finished.
      */
-    private double fullSync() {
-        Await.pass(Duration.ofMillis(200)); // Poll slowly, because serving metrics costs kube-proxy
-                                            // CPU time.
-        var said =
+    private double fullSyncSeconds() {
+        Await.sleep(
+                Duration.ofMillis(200)); // Poll slowly, because serving metrics costs kube-proxy
+        // CPU time.
+        var text =
                 netns.inside(() -> {
                     try (var metrics =
                             URI.create("http://127.0.0.1:10249/metrics").toURL().openStream()) {
@@ -101,18 +106,19 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                         return "";
                     }
                 });
-        return FULL_SYNC
-                .matcher(said)
+        return FULL_SYNC_METRIC
+                .matcher(text)
                 .results()
                 .mapToDouble(found -> Double.parseDouble(found.group(1)))
                 .sum();
     }
 
     /**
-     * Changes the address of one pod and returns the seconds from the API server's response until the change is in the kernel.
+     * Changes the address of one pod and returns the seconds from the API server's response until
+     * the change is in the kernel.
      */
-    double change(SyntheticServices crowd) {
-        int service = ++changes * 7_919 % crowd.size();
+    double change(SyntheticServices services) {
+        int service = ++changes * 7_919 % services.size();
         var patch =
                 lab.kubectl(
                         List.of(
@@ -123,30 +129,30 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                                 "-p",
                                 "{\"endpoints\":%s}"
                                         .formatted(SyntheticServices.endpoints(service, changes))));
-        var asking = new double[1];
+        var requestSeconds = new double[1];
         double seconds =
                 commits.untilNext(() -> {
                     long start = System.nanoTime();
-                    Exec.must(patch, "");
-                    asking[0] = (System.nanoTime() - start) / 1e9;
+                    Exec.runOrThrow(patch, "");
+                    requestSeconds[0] = (System.nanoTime() - start) / 1e9;
                 });
-        awaitRest();
-        return seconds - asking[0];
+        awaitIdle();
+        return seconds - requestSeconds[0];
     }
 
-    private void awaitRest() {
+    private void awaitIdle() {
         var all = processes();
         Await.until(
-                PATIENCE,
+                TIMEOUT,
                 () -> {
-                    var before = all.time();
-                    Await.pass(Duration.ofSeconds(1));
-                    return all.time().minus(before).toMillis() < 50;
+                    var before = all.cpuTime();
+                    Await.sleep(Duration.ofSeconds(1));
+                    return all.cpuTime().minus(before).toMillis() < 50;
                 });
     }
 
     double rss() {
-        return (double) ProcessFiles.of(Objects.requireNonNull(process).pid()).bytes("VmRSS");
+        return (double) ProcessStats.of(Objects.requireNonNull(process).pid()).bytes("VmRSS");
     }
 
     void stop() {
@@ -154,7 +160,7 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
             process.destroyForcibly().onExit().join();
             process = null;
         }
-        netns.must("nft", "flush ruleset");
+        netns.runOrThrow("nft", "flush ruleset");
     }
 
     @Override

@@ -6,45 +6,39 @@ import java.util.Locale;
 
 /**
  * One value measured by a benchmark.
+ *
  * @param name the name of the quantity in JSON output
- * @param words the label of the quantity in human-readable output
+ * @param label the label of the quantity in human-readable output
  */
-public record Measurement(String name, String words, Unit unit, double value) {
-    /**
-     * The unit of a benchmark measurement.
-     */
+public record Measurement(String name, String label, Unit unit, double value) {
+    /** The unit of a benchmark measurement. */
     public enum Unit {
         BYTES,
-        PIECES,
-        /**
-         * Milliseconds of CPU time per second.
-         */
+        COUNT,
+        /** Milliseconds of CPU time per second. */
         MILLISECONDS,
         SECONDS,
-        /**
-         * A lower bound in seconds, used when the benchmark timed out before the awaited event.
-         */
+        /** A lower bound in seconds, used when the benchmark timed out before the awaited event. */
         SECONDS_AT_LEAST,
-        /**
-         * A count per second.
-         */
+        /** A count per second. */
         RATE
     }
 
-    boolean isBound() {
+    boolean isLowerBound() {
         return unit == Unit.SECONDS_AT_LEAST;
     }
 
-    Measurement of(double other) {
-        return new Measurement(name, words, unit, other);
+    Measurement withValue(double newValue) {
+        return new Measurement(name, label, unit, newValue);
     }
 
     /**
-     * Returns the value for JSON output. Bytes and counts are rounded to whole numbers, and other units to three or four decimal places.
+     * Returns the value for JSON output. Bytes and counts are rounded to whole numbers, and other
+     * units to three or four decimal places.
      */
     Number rounded() {
         return switch (unit) {
-            case BYTES, PIECES -> Math.round(value);
+            case BYTES, COUNT -> Math.round(value);
             case MILLISECONDS, RATE -> Math.round(value * 1_000) / 1_000.0;
             case SECONDS, SECONDS_AT_LEAST -> Math.round(value * 10_000) / 10_000.0;
         };
@@ -53,7 +47,7 @@ public record Measurement(String name, String words, Unit unit, double value) {
     String text() {
         return switch (unit) {
             case BYTES -> String.format(Locale.ROOT, "%.1f MiB", value / (1 << 20));
-            case PIECES -> String.format(Locale.ROOT, "%.0f", value);
+            case COUNT -> String.format(Locale.ROOT, "%.0f", value);
             case MILLISECONDS -> String.format(Locale.ROOT, "%.1f ms/s", value);
             case SECONDS ->
                     value < 0.1

@@ -12,53 +12,59 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Detects nftables transactions in a network namespace by polling the kernel's generation counter. Subscribing to notifications instead would make each transaction more expensive.
+ * Detects nftables transactions in a network namespace by polling the kernel's generation counter.
+ * Subscribing to notifications instead would make each transaction more expensive.
  */
 record NftCommitCounter(Netlink netlink) implements AutoCloseable {
     private static final int INET = 1;
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
-    private static final Duration PAUSE_MIN = Duration.ofNanos(200_000);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration MIN_POLL_INTERVAL = Duration.ofNanos(200_000);
 
     static NftCommitCounter in(Netns netns) {
         return new NftCommitCounter(netns.inside(() -> new Netlink(0)));
     }
 
     /**
-     * Runs an action and returns the seconds from its start until the next nftables transaction, with a precision of about 1%.
+     * Runs an action and returns the seconds from its start until the next nftables transaction,
+     * with a precision of about 1%.
      */
-    double untilNext(Runnable cause) {
+    double untilNext(Runnable action) {
         try {
             int before = netlink.generation();
-            return seconds(cause, () -> netlink.generation() != before);
+            return seconds(action, () -> netlink.generation() != before);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
     /**
-     * Runs an action and returns the seconds until the service table has its rules, which are installed last. The generation counter is not used here, because the node also writes other tables during such a long operation.
+     * Runs an action and returns the seconds until the service table has its rules, which are
+     * installed last. The generation counter is not used here, because the node also writes other
+     * tables during such a long operation.
      */
-    double untilServing(Runnable cause) {
+    double untilServing(Runnable action) {
         try {
-            return seconds(cause, () -> netlink.hasChain(INET, NftServiceTable.NAME, "services"));
+            return seconds(action, () -> netlink.hasChain(INET, NftServiceTable.NAME, "services"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
-    private interface Question {
-        boolean holds() throws IOException;
+    private interface Condition {
+        boolean isMet() throws IOException;
     }
 
-    private static double seconds(Runnable cause, Question done) throws IOException {
+    private static double seconds(Runnable action, Condition done) throws IOException {
         long start = System.nanoTime();
-        cause.run();
-        while (!done.holds()) {
+        action.run();
+        while (!done.isMet()) {
             long waited = System.nanoTime() - start;
-            if (waited > PATIENCE.toNanos() || Thread.currentThread().isInterrupted()) {
-                throw new LabException("the expected nftables change did not reach the kernel before the" + " wait timed out or was interrupted");
+            if (waited > TIMEOUT.toNanos() || Thread.currentThread().isInterrupted()) {
+                throw new LabException(
+                        "the expected nftables change did not reach the kernel before the"
+                                + " wait timed out or was interrupted");
             }
-            LockSupport.parkNanos(Math.max(PAUSE_MIN.toNanos(), waited / 100));
+            LockSupport.parkNanos(Math.max(MIN_POLL_INTERVAL.toNanos(), waited / 100));
         }
         return (System.nanoTime() - start) / 1e9;
     }

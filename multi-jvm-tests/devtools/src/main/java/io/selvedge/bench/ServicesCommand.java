@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -12,17 +12,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge bench services}, which compares the cost of programming services on an edge with kube-proxy. Requires root.
+ * Implements {@code selvedge bench services}, which compares the cost of programming services on an
+ * edge with kube-proxy. Requires root.
  */
 @Command(
         name = "services",
         description =
-                "Measure an edge with up to 30,000 services, and compare it with" + " kube-proxy and iptables-restore. Takes about 15 minutes.",
+                "Measure an edge with up to 30,000 services, and compare it with"
+                        + " kube-proxy and iptables-restore. Takes about 15 minutes.",
         footer = "  selvedge bench services -o json")
 final class ServicesCommand implements Callable<Integer> {
-    /**
-     * The ratios to report, each given as its name, its numerator and its denominator.
-     */
+    /** The ratios to report, each given as its name, its numerator and its denominator. */
     private static final List<List<String>> RATIOS =
             List.of(
                     List.of("kube-proxy-change", "changeP99_10000", "kubeProxyChange_10000"),
@@ -40,7 +40,7 @@ final class ServicesCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         return ComparisonBenchmark.run(
-                new ServiceLab(new Progress(System.err)),
+                new ServiceBenchmark(new ProgressPrinter(System.err)),
                 RATIOS,
                 output,
                 spec.commandLine().getOut());

@@ -2,11 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code selvedge bench start}, which measures the startup time of the CLI using commands that do almost no work.
+ * Implements {@code selvedge bench start}, which measures the startup time of the CLI using
+ * commands that do almost no work.
  */
 @Command(
         name = "start",
@@ -14,7 +15,7 @@ import picocli.CommandLine.Command;
         footer = "  selvedge bench start --against HEAD~1 --rounds 20")
 final class StartCommand extends BenchmarkCommand {
     @Override
-    Benchmark benchmark(Checkout current, Progress progress) {
-        return new CommandStart();
+    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+        return new CliStartupBenchmark();
     }
 }

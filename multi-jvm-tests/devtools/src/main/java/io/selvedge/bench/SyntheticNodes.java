@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.RegisteredNode;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.lab.LabSession;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeys;
@@ -20,48 +20,50 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates manifests and keys for additional edges in the demo fabric, ten per site and without real hosts. It also generates one Service with ten pods per edge.
+ * Generates manifests and keys for additional edges in the demo fabric, ten per site and without
+ * real hosts. It also generates one Service with ten pods per edge.
  */
 record SyntheticNodes(int size) {
     /**
-     * The maximum number of synthetic nodes, limited by the pod CIDRs that fit into half of the demo's cluster CIDR.
+     * The maximum number of synthetic nodes, limited by the pod CIDRs that fit into half of the
+     * demo's cluster CIDR.
      */
-    private static final int SIZE_MAX = 2_048;
+    private static final int MAX_SIZE = 2_048;
 
-    private static final int TOGETHER = 10;
+    private static final int GROUP_SIZE = 10;
 
     SyntheticNodes {
-        if (size < 1 || size > SIZE_MAX) {
-            throw new IllegalArgumentException("--nodes must be from 1 to " + SIZE_MAX);
+        if (size < 1 || size > MAX_SIZE) {
+            throw new IllegalArgumentException("--nodes must be from 1 to " + MAX_SIZE);
         }
     }
 
     /**
-     * Returns the number of records that the authority signs for the synthetic nodes: one grant, one roster and one service record per node.
+     * Returns the number of records that the authority signs for the synthetic nodes: one grant,
+     * one roster and one service record per node.
      */
     int records() {
         return 3 * size;
     }
 
     /**
-     * Writes the Node, Service and EndpointSlice manifests into a directory, with one file per site.
+     * Writes the Node, Service and EndpointSlice manifests into a directory, with one file per
+     * site.
      */
-    void write(Path folder) throws IOException {
+    void write(Path directory) throws IOException {
         for (int i = 0; i < size; i++) {
             Files.writeString(
-                    folder.resolve("site%d.yaml".formatted(i / TOGETHER)),
+                    directory.resolve("site%d.yaml".formatted(i / GROUP_SIZE)),
                     manifests(i),
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
         }
     }
 
-    /**
-     * Writes only the Node manifests into a directory, without the Services.
-     */
-    void writeNodes(Path folder) throws IOException {
+    /** Writes only the Node manifests into a directory, without the Services. */
+    void writeNodes(Path directory) throws IOException {
         Files.writeString(
-                folder.resolve("crowd.yaml"),
+                directory.resolve("crowd.yaml"),
                 IntStream.range(0, size)
                         .mapToObj(this::manifests)
                         .map(text -> text.substring(0, text.indexOf("---", 1)))
@@ -94,10 +96,10 @@ record SyntheticNodes(int size) {
                         """
                                 .formatted(
                                         i,
-                                        i / TOGETHER,
+                                        i / GROUP_SIZE,
                                         address(i, 0),
                                         SyntheticServices.clusterIp(i)));
-        for (int pod = 0; pod < TOGETHER; pod++) {
+        for (int pod = 0; pod < GROUP_SIZE; pod++) {
             int node = (i + pod) % size;
             text.append(
                     "- { addresses: [%s], nodeName: off%d, targetRef: { kind: Pod, name: till%d-%d } }%n"
@@ -110,13 +112,10 @@ record SyntheticNodes(int size) {
         return "10.244.%d.%d".formatted(128 + node / 16, node % 16 * 16 + host);
     }
 
-    /**
-     * Generates and registers keys for all synthetic nodes, and returns their IKE key pairs.
-     */
+    /** Generates and registers keys for all synthetic nodes, and returns their IKE key pairs. */
     List<IkeKeys> register() throws IOException {
-        var config = LabSession.authorityConfig(Checkout.LAB);
-        var registrations =
-                new RegistrationsFolder(config.resolveSibling("authority/registrations"));
+        var config = LabSession.authorityConfig(GitCheckout.LAB);
+        var registrations = new RegistrationStore(config.resolveSibling("authority/registrations"));
         var random = new SecureRandom();
         var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
         for (int i = 0; i < size; i++) {

@@ -17,18 +17,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Generates services with three pods each, in the format that each benchmarked implementation needs. A service's generation is the number of times that its first pod has changed address.
+ * Generates services with three pods each, in the format that each benchmarked implementation
+ * needs. A service's generation is the number of times that its first pod has changed address.
  */
 record SyntheticServices(int size) {
     static final int PODS = 3;
     private static final int WRITERS = 4;
 
-    Measurement figure(String name, String words, Unit unit, double value) {
-        return new Measurement(name + "_" + size, words, unit, value);
+    Measurement measurement(String name, String label, Unit unit, double value) {
+        return new Measurement(name + "_" + size, label, unit, value);
     }
 
-    Measurement seconds(String name, String words, double value) {
-        return figure(name, words, Unit.SECONDS, value);
+    Measurement seconds(String name, String label, double value) {
+        return measurement(name, label, Unit.SECONDS, value);
     }
 
     static String clusterIp(int service) {
@@ -36,18 +37,19 @@ record SyntheticServices(int size) {
     }
 
     /**
-     * Returns the address of a service's pod. Only the address of the first pod depends on the generation.
+     * Returns the address of a service's pod. Only the address of the first pod depends on the
+     * generation.
      */
-    static String address(int service, int pod, int life) {
-        int place = service + (pod == 0 ? life : 0);
-        return "10.244.%d.%d".formatted(64 * (pod + 1) + place / 250 % 64, 2 + place % 250);
+    static String address(int service, int pod, int generation) {
+        int index = service + (pod == 0 ? generation : 0);
+        return "10.244.%d.%d".formatted(64 * (pod + 1) + index / 250 % 64, 2 + index % 250);
     }
 
     private static String podName(int service, int pod) {
         return "till%d-7d9c5b6f48-x2k4%d".formatted(service, pod);
     }
 
-    static ServiceSpec spec(String cluster, int service, int life) {
+    static ServiceSpec spec(String cluster, int service, int generation) {
         return spec(
                 "till" + service,
                 clusterIp(service),
@@ -57,33 +59,35 @@ record SyntheticServices(int size) {
                                 new ServiceSpec.Pod(
                                         new Subject(cluster, new UUID(1, pod).toString()),
                                         podName(service, pod),
-                                        IpAddress.parse(address(service, pod, life)),
+                                        IpAddress.parse(address(service, pod, generation)),
                                         null))
                         .toList());
     }
 
     static ServiceSpec spec(String name, String clusterIp, int target, List<ServiceSpec.Pod> pods) {
-        return ServiceSpec.gone("default", name)
-                .reachedBy(
+        return ServiceSpec.tombstone("default", name)
+                .withFrontend(
                         List.of(IpAddress.parse(clusterIp)),
                         new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, target, 0))))
                 .withPods(pods);
     }
 
     /**
-     * Creates the services in a lab's API server, except for the first {@code known} services, which already exist.
+     * Creates the services in a lab's API server, except for the first {@code existing} services,
+     * which already exist.
      */
-    void create(Lab lab, int known) {
+    void create(Lab lab, int existing) {
         var kubectl = lab.kubectl(List.of("create", "--validate=false", "-f", "-"));
         try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
             IntStream.range(0, WRITERS)
                     .mapToObj(writer ->
-                            IntStream.range(known, size)
+                            IntStream.range(existing, size)
                                     .filter(service -> service % WRITERS == writer)
                                     .mapToObj(SyntheticServices::manifests)
                                     .collect(Collectors.joining()))
                     .map(text ->
-                            CompletableFuture.supplyAsync(() -> Exec.must(kubectl, text), writers))
+                            CompletableFuture.supplyAsync(
+                                    () -> Exec.runOrThrow(kubectl, text), writers))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
@@ -101,16 +105,17 @@ record SyntheticServices(int size) {
                 .formatted(service, clusterIp(service), endpoints(service, 0));
     }
 
-    /**
-     * Returns the endpoints of a service as a JSON array for an EndpointSlice.
-     */
-    static String endpoints(int service, int life) {
+    /** Returns the endpoints of a service as a JSON array for an EndpointSlice. */
+    static String endpoints(int service, int generation) {
         return IntStream.range(0, PODS)
                 .mapToObj(pod ->
 """
 {"addresses":["%s"],"nodeName":"far%d","targetRef":{"kind":"Pod","name":"%s"}}\
 """
-                                .formatted(address(service, pod, life), pod, podName(service, pod)))
+                                .formatted(
+                                        address(service, pod, generation),
+                                        pod,
+                                        podName(service, pod)))
                 .collect(Collectors.joining(",", "[", "]"));
     }
 }

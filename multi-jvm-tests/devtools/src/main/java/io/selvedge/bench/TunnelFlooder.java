@@ -3,10 +3,10 @@
 package io.selvedge.bench;
 
 import io.selvedge.driver.ChildProcess;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
-import io.selvedge.jvici.Message;
 import io.selvedge.jvici.ViciClient;
+import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.pki.IkeKeys;
@@ -22,17 +22,18 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Creates the {@link Flooder} senders that flood a connector with IKE, STUN and ICMP traffic. They run in place of the hostile node's own JVM.
+ * Creates the {@link Flooder} senders that flood a connector with IKE, STUN and ICMP traffic. They
+ * run in place of the hostile node's own JVM.
  */
 final class TunnelFlooder {
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
     private static final int POINT_SIZE = 64;
 
     private final NodeSettings settings;
     private final NodeGrant connector;
     private final ViciClient daemon;
     private final String connection;
-    private final Message planned;
+    private final ViciMessage connectionConfig;
 
     TunnelFlooder(NodeSettings settings, NodeGrant connector) throws IOException {
         this.settings = settings;
@@ -40,43 +41,46 @@ final class TunnelFlooder {
         daemon =
                 new ViciClient(
                         CharonSettings.relay(settings.dataDir(), settings.charon()).socket(),
-                        PATIENCE);
+                        TIMEOUT);
         var found =
-                daemon.stream("list-conns", "list-conn", Message.EMPTY).stream()
+                daemon.stream("list-conns", "list-conn", ViciMessage.EMPTY).stream()
                         .flatMap(event -> event.sections().entrySet().stream())
                         .filter(each -> each.getKey().contains(connector.name().toString()))
                         .findFirst()
                         .orElseThrow(() ->
-                                new IOException("the IKE daemon has no connection configured for " + connector.name()));
+                                new IOException(
+                                        "the IKE daemon has no connection configured for "
+                                                + connector.name()));
         connection = found.getKey();
-        planned = found.getValue();
-        if (daemon.stream("list-sas", "list-sa", named().build()).stream()
+        connectionConfig = found.getValue();
+        if (daemon.stream("list-sas", "list-sa", ikeRequest().build()).stream()
                 .allMatch(each -> "DELETING".equals(each.section(connection).text("state")))) {
             initiate(); // The previous flood was killed after deleting the tunnel and before
-                        // re-creating it.
+            // re-creating it.
         }
-        standingAfter(0);
+        awaitNewerSa(0);
     }
 
     Flooder.Sender of(Flooder.Kind kind, int rate) throws IOException {
         return switch (kind) {
             case ECHO -> echoes(rate);
             case STUN -> datagrams(settings.stunPort(), 8, "0001 0000 2112a442" + "00".repeat(12));
-            case KNOCK -> datagrams(500, 0, "00".repeat(16) + "00 30 22 08 00000000 0000001c");
-            case INIT -> datagrams(500, 0, init());
+            case IKE_PROBE -> datagrams(500, 0, "00".repeat(16) + "00 30 22 08 00000000 0000001c");
+            case INIT -> datagrams(500, 0, ikeSaInitHex());
             case REKEY -> _ -> rekey();
-            case TUNNEL -> _ -> again();
+            case TUNNEL -> _ -> reconnect();
             default -> throw new IllegalArgumentException(kind + " is not a tunnel message kind");
         };
     }
 
     /**
-     * Returns a sender that floods with ICMP echo requests. The fping process controls the rate and prints one line per request.
+     * Returns a sender that floods with ICMP echo requests. The fping process controls the rate and
+     * prints one line per request.
      */
     private Flooder.Sender echoes(int rate) throws IOException {
         var fping =
                 ChildProcess.start(
-                        new Commands(List.of()),
+                        new CommandRunner(List.of()),
                         List.of(
                                 "fping",
                                 "--loop",
@@ -92,9 +96,10 @@ final class TunnelFlooder {
     }
 
     /**
-     * Returns an IKE_SA_INIT request in hex, as the node's IKE daemon would send it: header, proposal, key exchange and nonce (RFC 7296, section 1.2).
+     * Returns an IKE_SA_INIT request in hex, as the node's IKE daemon would send it: header,
+     * proposal, key exchange and nonce (RFC 7296, section 1.2).
      */
-    private static String init() {
+    private static String ikeSaInitHex() {
         var key = IkeKeys.generate(new SecureRandom()).ikeKey().spki().toArray();
         return "00".repeat(16)
                 + "21 20 22 08 00000000 000000b0"
@@ -107,52 +112,57 @@ final class TunnelFlooder {
 
     /**
      * Returns a sender that repeats a UDP datagram, given in hex, with a new random ID each time.
-     * @param idAt the offset of the eight-byte ID in the datagram
+     *
+     * @param idOffset the offset of the eight-byte ID in the datagram
      */
-    private Flooder.Sender datagrams(int port, int idAt, String hex) throws IOException {
+    private Flooder.Sender datagrams(int port, int idOffset, String hex) throws IOException {
         var message = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
-        var to = new InetSocketAddress(planned.texts("remote_addrs").getFirst(), port);
+        var to = new InetSocketAddress(connectionConfig.texts("remote_addrs").getFirst(), port);
         var socket = DatagramChannel.open();
         return _ ->
                 socket.send(
-                        message.rewind().putLong(idAt, ThreadLocalRandom.current().nextLong()), to);
+                        message.rewind().putLong(idOffset, ThreadLocalRandom.current().nextLong()),
+                        to);
     }
 
     /**
-     * Rekeys the IKE SA and waits for the new SA. Rekeys and reconnects run sequentially, so the actual rate is lower than the requested rate.
+     * Rekeys the IKE SA and waits for the new SA. Rekeys and reconnects run sequentially, so the
+     * actual rate is lower than the requested rate.
      */
     private void rekey() throws IOException {
-        long former = standingAfter(0);
-        daemon.call("rekey", Message.builder().put("ike-id", Long.toString(former)).build());
-        standingAfter(former);
+        long previousId = awaitNewerSa(0);
+        daemon.call(
+                "rekey", ViciMessage.builder().put("ike-id", Long.toString(previousId)).build());
+        awaitNewerSa(previousId);
     }
 
-    private long standingAfter(long former) throws IOException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
-        while (System.nanoTime() < end) {
-            for (var event : daemon.stream("list-sas", "list-sa", named().build())) {
-                var association = event.section(connection);
-                if ("ESTABLISHED".equals(association.text("state"))
-                        && association.number("uniqueid") > former) {
-                    return association.number("uniqueid");
+    private long awaitNewerSa(long previousId) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (System.nanoTime() < deadline) {
+            for (var event : daemon.stream("list-sas", "list-sa", ikeRequest().build())) {
+                var ikeSa = event.section(connection);
+                if ("ESTABLISHED".equals(ikeSa.text("state"))
+                        && ikeSa.number("uniqueid") > previousId) {
+                    return ikeSa.number("uniqueid");
                 }
             }
             LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
         }
-        throw new IOException("timed out waiting for an established IKE SA with " + connector.name());
+        throw new IOException(
+                "timed out waiting for an established IKE SA with " + connector.name());
     }
 
-    private void again() throws IOException {
-        daemon.call("terminate", named().build());
+    private void reconnect() throws IOException {
+        daemon.call("terminate", ikeRequest().build());
         initiate();
     }
 
     private void initiate() throws IOException {
-        var child = planned.section("children").sections().keySet().iterator().next();
-        daemon.call("initiate", named().put("child", child).build());
+        var child = connectionConfig.section("children").sections().keySet().iterator().next();
+        daemon.call("initiate", ikeRequest().put("child", child).build());
     }
 
-    private Message.Builder named() {
-        return Message.builder().put("ike", connection);
+    private ViciMessage.Builder ikeRequest() {
+        return ViciMessage.builder().put("ike", connection);
     }
 }

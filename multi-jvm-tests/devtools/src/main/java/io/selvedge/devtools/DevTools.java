@@ -66,7 +66,7 @@ public final class DevTools implements CliExtension {
 
     @Override
     public void preloadClasses() throws IOException {
-        ClassPreloader.loadWith(DevTools.class, LabCommand.class);
+        ClassPreloader.loadJarsOf(DevTools.class, LabCommand.class);
     }
 
     private static Object create(String name) {

@@ -47,7 +47,7 @@ final class LabOption extends LabSelector {
 
     @Override
     public void requireAuthorityNetwork() {
-        var authority = LabSession.authorityElsewhere(lab());
+        var authority = LabSession.authorityIfOutside(lab());
         if (authority.isPresent()) {
             throw new CommandException(
                     ExitCode.USAGE,

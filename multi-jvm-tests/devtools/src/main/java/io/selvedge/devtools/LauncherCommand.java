@@ -13,7 +13,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * A placeholder for a command that the {@code ./selvedge} launcher script of a source checkout runs through Maven. It exists only to provide help text and shell completion.
+ * A placeholder for a command that the {@code ./selvedge} launcher script of a source checkout runs
+ * through Maven. It exists only to provide help text and shell completion.
  */
 abstract sealed class LauncherCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -26,19 +27,16 @@ abstract sealed class LauncherCommand implements Runnable {
                         .formatted(spec.qualifiedName()));
     }
 
-    /**
-     * Declares the help for {@code selvedge build}.
-     */
+    /** Declares the help for {@code selvedge build}. */
     @Command(
             name = "build",
             description =
-                    "Build the source checkout and its JVM class archives now" + " instead of on first use.",
+                    "Build the source checkout and its JVM class archives now"
+                            + " instead of on first use.",
             footer = "  selvedge build")
     static final class BuildCheckout extends LauncherCommand {}
 
-    /**
-     * Declares the help and options for {@code selvedge test}.
-     */
+    /** Declares the help and options for {@code selvedge test}. */
     @Command(
             name = "test",
             description = {
@@ -67,7 +65,8 @@ abstract sealed class LauncherCommand implements Runnable {
         @Option(
                 names = "--seed",
                 paramLabel = "N",
-                description = "Random seed for generated test cases. Use it to reproduce a failure.")
+                description =
+                        "Random seed for generated test cases. Use it to reproduce a failure.")
         private int seed;
 
         @Option(
@@ -82,14 +81,14 @@ abstract sealed class LauncherCommand implements Runnable {
         private Map<String, String> properties = Map.of();
     }
 
-    /**
-     * Declares the help and options for {@code selvedge images}.
-     */
+    /** Declares the help and options for {@code selvedge images}. */
     @Command(
             name = "images",
             description = {
-                "Build the container images as OCI archives in target/images, each" + " with an SBOM.",
-                "No container daemon or registry is required. Debian packages are" + " downloaded once, from this host's mirror."
+                "Build the container images as OCI archives in target/images, each"
+                        + " with an SBOM.",
+                "No container daemon or registry is required. Debian packages are"
+                        + " downloaded once, from this host's mirror."
             },
             footer = {"  selvedge images", "  selvedge images --arch amd64"})
     @SuppressWarnings("UnusedVariable") // read by help and shell completion
@@ -106,13 +105,12 @@ abstract sealed class LauncherCommand implements Runnable {
         @Option(
                 names = "--no-archive",
                 description =
-                        "Omit the JVM class archives. The build becomes" + " reproducible, but nodes start more slowly.")
-        private boolean plain;
+                        "Omit the JVM class archives. The build becomes"
+                                + " reproducible, but nodes start more slowly.")
+        private boolean noArchive;
     }
 
-    /**
-     * Declares the help for {@code selvedge package}.
-     */
+    /** Declares the help for {@code selvedge package}. */
     @Command(
             name = "package",
             description =
@@ -120,12 +118,12 @@ abstract sealed class LauncherCommand implements Runnable {
             footer = "  selvedge package")
     static final class BuildPackage extends LauncherCommand {}
 
-    /**
-     * Declares the help and parameters for {@code selvedge fuzz}.
-     */
+    /** Declares the help and parameters for {@code selvedge fuzz}. */
     @Command(
             name = "fuzz",
-            description = "Fuzz the parsers of external input to find inputs that they do not" + " handle cleanly.",
+            description =
+                    "Fuzz the parsers of external input to find inputs that they do not"
+                            + " handle cleanly.",
             footer = {"  selvedge fuzz", "  selvedge fuzz 600 'VICI|BACKUP'"})
     static final class RunFuzz extends LauncherCommand {
         @Parameters(
@@ -140,17 +138,18 @@ abstract sealed class LauncherCommand implements Runnable {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "TARGET",
-                description = "Regular expression that selects fuzz targets by name (default: all).")
+                description =
+                        "Regular expression that selects fuzz targets by name (default: all).")
         @SuppressWarnings("UnusedVariable") // read by help and shell completion
-        private String door = ".*";
+        private String target = ".*";
     }
 
-    /**
-     * Declares the help and parameters for {@code selvedge mutations}.
-     */
+    /** Declares the help and parameters for {@code selvedge mutations}. */
     @Command(
             name = "mutations",
-            description = "Run mutation tests: inject bugs into the core code and check that the" + " tests detect them.",
+            description =
+                    "Run mutation tests: inject bugs into the core code and check that the"
+                            + " tests detect them.",
             footer = {"  selvedge mutations", "  selvedge mutations 'Roster.*'"})
     static final class RunMutations extends LauncherCommand {
         @Parameters(

@@ -30,8 +30,11 @@ class CommandsPageTest {
     private static final Path PAGE = Path.of("../../docs/commands.md");
 
     @Test
-    void itTellsHowCommandsEnd() throws IOException {
-        assertThat(found("(?m)^\\| (\\d+) \\| (.+) \\|$", row -> row.group(1) + " " + row.group(2)))
+    void documentsAllExitCodes() throws IOException {
+        assertThat(
+                        findAll(
+                                "(?m)^\\| (\\d+) \\| (.+) \\|$",
+                                row -> row.group(1) + " " + row.group(2)))
                 .isEqualTo(
                         Arrays.stream(ExitCode.values())
                                 .map(each -> each.code() + " " + each.meaning())
@@ -39,7 +42,7 @@ class CommandsPageTest {
     }
 
     @Test
-    void itNamesASchemaForEachCommandWithATable() throws IOException {
+    void linksSchemaForEachCommandWithOutputOption() throws IOException {
         var tables =
                 CommandsTest.withSubcommands(Selvedge.commandLine())
                         .map(line -> line.getCommandSpec())
@@ -47,20 +50,20 @@ class CommandsPageTest {
                         .map(command -> command.qualifiedName())
                         .sorted()
                         .toList();
-        assertThat(found("(?m)^\\| `(selvedge .+?)` \\| \\[", row -> row.group(1)))
+        assertThat(findAll("(?m)^\\| `(selvedge .+?)` \\| \\[", row -> row.group(1)))
                 .isEqualTo(tables);
-        assertThat(found("]\\((.+?)\\)", link -> link.group(1)))
+        assertThat(findAll("]\\((.+?)\\)", link -> link.group(1)))
                 .allSatisfy(link -> assertThat(PAGE.resolveSibling(link)).exists());
     }
 
     @Test
-    void theVersionIsAsItsSchemaSays() {
+    void versionJsonMatchesSchema() {
         var out = new StringWriter();
         Selvedge.commandLine().setOut(new PrintWriter(out)).execute("version", "-o", "json");
         assertThat(JsonSchemas.violations("version.schema.json", out.toString())).isEmpty();
     }
 
-    private static List<String> found(
+    private static List<String> findAll(
             String pattern, java.util.function.Function<MatchResult, String> part)
             throws IOException {
         Stream<MatchResult> all =

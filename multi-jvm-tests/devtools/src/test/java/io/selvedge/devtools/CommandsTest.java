@@ -54,7 +54,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void saysWhatItIsAndGivesExamples(String name) {
+    void hasDescriptionAndValidExamples(String name) {
         var command = spec(name);
         assertThat(command.usageMessage().description()[0]).as(name).endsWith(".");
         command.args()
@@ -72,7 +72,7 @@ class CommandsTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void answersHelpAndVersion(String name) {
+    void supportsHelpAndVersionOptions(String name) {
         for (var help : List.of("-h", "--help")) {
             assertThat(run(name + " " + help)).contains("Usage: " + name, "Examples:", "--version");
         }
@@ -81,9 +81,7 @@ class CommandsTest {
         }
     }
 
-    /**
-     * The launcher script prints these files when the project has not been built yet.
-     */
+    /** The launcher script prints these files when the project has not been built yet. */
     @ParameterizedTest
     @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
     void storedHelpEqualsTheProgramsHelp(String command, String name) {
@@ -95,7 +93,7 @@ class CommandsTest {
     }
 
     @Test
-    void theRootTellsHowCommandsEnd() {
+    void rootHelpListsExitCodes() {
         var help = run("selvedge --help");
         for (var code : ExitCode.values()) {
             assertThat(help).containsPattern(" %d +%s".formatted(code.code(), code.meaning()));
@@ -124,7 +122,7 @@ class CommandsTest {
     }
 
     @Test
-    void aLabMayHaveTheNameOfACommand() {
+    void acceptsLabNameThatEqualsCommandName() {
         assertThat(
                         Selvedge.commandLine()
                                 .parseArgs("lab", "--lab", "add", "status")
@@ -134,7 +132,7 @@ class CommandsTest {
     }
 
     @Test
-    void theOneThatIsNamedIsMadeAlone() {
+    void instantiatesOnlyTheRequestedSubcommand() {
         var names = new TreeSet<>(Selvedge.commandLine().getSubcommands().keySet());
         names.remove("help");
         assertThat(names)

@@ -18,18 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the generated completion script in a real bash.
- */
+/** Tests the generated completion script in a real bash. */
 class CompletionCommandTest {
     static {
         DevTools.install();
     }
 
-    /**
-     * A script that calls the completion function as bash does when the user presses Tab.
-     */
-    private static final String TAB =
+    /** A script that calls the completion function as bash does when the user presses Tab. */
+    private static final String COMPLETE_SCRIPT =
             """
             source "$0"
             compopt() { :; } # bash allows compopt only during interactive completion
@@ -38,14 +34,14 @@ class CompletionCommandTest {
             printf '%s\\n' "${COMPREPLY[@]}"
             """;
 
-    @TempDir private static Path folder;
+    @TempDir private static Path directory;
 
     @BeforeAll
     static void writeTheScript() throws IOException {
         var script = new StringWriter();
         var line = Selvedge.commandLine().setOut(new PrintWriter(script));
         assertThat(line.execute("completion", "bash")).isZero();
-        Files.writeString(folder.resolve("script"), script.toString());
+        Files.writeString(directory.resolve("script"), script.toString());
     }
 
     @ParameterizedTest
@@ -57,12 +53,17 @@ class CompletionCommandTest {
         "selvedge status -o js, json",
         "selvedge enroll node --auth, --authority"
     })
-    void completes(String typed, String completed) throws IOException {
+    void completesPartialArgument(String typed, String completed) throws IOException {
         var command =
-                new ArrayList<>(List.of("bash", "-c", TAB, folder.resolve("script").toString()));
+                new ArrayList<>(
+                        List.of(
+                                "bash",
+                                "-c",
+                                COMPLETE_SCRIPT,
+                                directory.resolve("script").toString()));
         command.addAll(List.of(typed.split(" ")));
         var bash = new ProcessBuilder(command).redirectErrorStream(true).start();
-        var said = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(said.lines().map(String::strip)).containsExactly(completed);
+        var output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(output.lines().map(String::strip)).containsExactly(completed);
     }
 }

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the launcher script in a minimal checkout in which a shell script replaces Maven.
- */
+/** Runs the launcher script in a minimal checkout in which a shell script replaces Maven. */
 class LauncherTest {
     private static final String PASSED =
             """

@@ -13,31 +13,29 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that every command has a man page.
- */
+/** Checks that every command has a man page. */
 class ManualCommandTest {
     static {
         DevTools.install();
     }
 
     @Test
-    void eachHasItsOptionsAndExamples(@TempDir Path folder) throws IOException {
+    void generatesManPagesWithOptionsAndExamples(@TempDir Path directory) throws IOException {
         assertThat(
                         Selvedge.commandLine()
                                 .setOut(new PrintWriter(new StringWriter()))
-                                .execute("man", "--to", folder.toString()))
+                                .execute("man", "--to", directory.toString()))
                 .isZero();
-        assertThat(folder.resolve("selvedge.1"))
+        assertThat(directory.resolve("selvedge.1"))
                 .content()
                 .contains("selvedge\\-migrate(1)", ".SH EXIT STATUS");
-        assertThat(folder.resolve("selvedge-node-uninstall.1"))
+        assertThat(directory.resolve("selvedge-node-uninstall.1"))
                 .content()
                 .contains(
                         "\\-\\-purge",
                         "default: /etc/selvedge/node.conf",
                         "systemctl stop selvedge");
-        try (var pages = Files.list(folder)) {
+        try (var pages = Files.list(directory)) {
             assertThat(pages)
                     .hasSizeGreaterThan(60)
                     .allSatisfy(page ->

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that the types, packages and files referenced by the developer documentation exist.
- */
+/** Checks that the types, packages and files referenced by the developer documentation exist. */
 class ArchitecturePageTest {
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]+)");
@@ -29,7 +27,7 @@ class ArchitecturePageTest {
     private static final List<String> PACKAGES = new ArrayList<>();
 
     @BeforeAll
-    static void readTheTree() throws IOException {
+    static void scanSourceTree() throws IOException {
         var nested = Pattern.compile("\\b(?:class|interface|record|enum) ([A-Z]\\w*)");
         for (var type : SourceTree.types()) {
             nested.matcher(Files.readString(type))
@@ -42,14 +40,14 @@ class ArchitecturePageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"ARCHITECTURE.md", "SECURITY.md", "TESTING.md"})
-    void everyNameExists(String page) throws IOException {
+    void referencedTypesPackagesAndFilesExist(String page) throws IOException {
         var file = SourceTree.ROOT.resolve(page);
         var text = Files.readString(file).replaceAll("(?s)```.*?```", "");
         var missing = new ArrayList<String>();
         CODE.matcher(text)
                 .results()
                 .map(code -> code.group(1))
-                .filter(code -> !isThere(code))
+                .filter(code -> !exists(code))
                 .forEach(missing::add);
         LINK.matcher(text)
                 .results()
@@ -59,7 +57,7 @@ class ArchitecturePageTest {
         assertThat(missing).as("referenced in %s but missing from the source tree", page).isEmpty();
     }
 
-    private static boolean isThere(String code) {
+    private static boolean exists(String code) {
         if (TYPE.matcher(code).matches()) {
             return List.of(code.split("\\.")).stream().allMatch(NAMES::contains);
         }

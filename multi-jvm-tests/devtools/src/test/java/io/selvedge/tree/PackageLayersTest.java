@@ -18,25 +18,26 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that packages have only the dependencies that {@code layers.txt} allows, which rules out cycles.
+ * Checks that packages have only the dependencies that {@code layers.txt} allows, which rules out
+ * cycles.
  */
 class PackageLayersTest {
-    private static final String OURS = "io.selvedge.";
+    private static final String PROJECT_PREFIX = "io.selvedge.";
     private static final String AKKA = "akka";
 
     private final Map<String, Set<String>> layers = layers();
 
     @Test
-    void eachPackageMayKnowOnlyThoseBeforeIt() {
+    void layersDependOnlyOnEarlierLayers() {
         var before = new TreeSet<>(Set.of(AKKA));
-        layers.forEach((layer, known) -> {
-            assertThat(before).as("dependencies of %s", layer).containsAll(known);
+        layers.forEach((layer, allowed) -> {
+            assertThat(before).as("dependencies of %s", layer).containsAll(allowed);
             before.add(layer);
         });
     }
 
     @Test
-    void noPackageKnowsMoreThanItMay() {
+    void packagesHaveOnlyAllowedDependencies() {
         var classes =
                 new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -49,7 +50,7 @@ class PackageLayersTest {
             found.add(layer);
             type.getDirectDependenciesFromSelf().stream()
                     .map(dependency -> dependency.getTargetClass())
-                    .filter(target -> isKept(target))
+                    .filter(target -> isChecked(target))
                     .map(target -> layer(target))
                     .filter(target -> !target.equals(layer))
                     .filter(target -> !layers.getOrDefault(layer, Set.of()).contains(target))
@@ -59,18 +60,18 @@ class PackageLayersTest {
         assertThat(layers.keySet()).containsAll(found);
     }
 
-    private static boolean isKept(JavaClass target) {
+    private static boolean isChecked(JavaClass target) {
         var name = target.getBaseComponentType().getName();
-        return name.startsWith(OURS) || name.startsWith("akka.") || name.startsWith("scala.");
+        return name.startsWith(PROJECT_PREFIX)
+                || name.startsWith("akka.")
+                || name.startsWith("scala.");
     }
 
-    /**
-     * Returns the layer of a class. Generated protobuf classes belong to the parent package.
-     */
+    /** Returns the layer of a class. Generated protobuf classes belong to the parent package. */
     private static String layer(JavaClass type) {
         var name = type.getBaseComponentType().getPackageName();
-        return name.startsWith(OURS)
-                ? name.substring(OURS.length()).replaceFirst("\\.proto$", "")
+        return name.startsWith(PROJECT_PREFIX)
+                ? name.substring(PROJECT_PREFIX.length()).replaceFirst("\\.proto$", "")
                 : AKKA;
     }
 
@@ -80,9 +81,9 @@ class PackageLayersTest {
             var rule = line.replaceFirst("#.*", "").strip();
             int colon = rule.indexOf(':');
             if (colon > 0) {
-                var known = new ArrayList<>(List.of(rule.substring(colon + 1).split(" ")));
-                known.removeIf(String::isEmpty);
-                layers.put(rule.substring(0, colon), new TreeSet<>(known));
+                var allowed = new ArrayList<>(List.of(rule.substring(colon + 1).split(" ")));
+                allowed.removeIf(String::isEmpty);
+                layers.put(rule.substring(0, colon), new TreeSet<>(allowed));
             }
         }
         return layers;

@@ -14,7 +14,8 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Checks that jqwik finds the test kit's seed hook. Without the hook, every run would generate different cases.
+ * Checks that jqwik finds the test kit's seed hook. Without the hook, every run would generate
+ * different cases.
  */
 class SeededRunProperties {
     @Property(tries = 5)

@@ -9,20 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Lists the Java source files of this checkout.
- */
+/** Lists the Java source files of this checkout. */
 final class SourceTree {
-    /**
-     * The root of the checkout, resolved from the module directory in which tests run.
-     */
+    /** The root of the checkout, resolved from the module directory in which tests run. */
     static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
     private SourceTree() {}
 
-    /**
-     * Returns the main and test Java files of all modules, except {@code package-info.java}.
-     */
+    /** Returns the main and test Java files of all modules, except {@code package-info.java}. */
     static List<Path> types() {
         try (var files = Files.walk(ROOT)) {
             return files.filter(SourceTree::isType).sorted().toList();

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.lab.Exec;
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,53 +24,52 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Tests the Helm chart with the real Helm 3 and Helm 4, on a dedicated control plane without kubelets.
+ * Tests the Helm chart with the real Helm 3 and Helm 4, on a dedicated control plane without
+ * kubelets.
  */
 @Tag("kubernetes")
 class ChartIT {
-    /**
-     * Only checks that a control plane can run on this host. The tests start their own.
-     */
+    /** Only checks that a control plane can run on this host. The tests start their own. */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
-    private static final String CHART = Deployment.DEPLOY.toString();
-    private static final Path FABEDGE =
+    private static final String CHART = ChartDeployer.CHART_DIRECTORY.toString();
+    private static final Path FABEDGE_VALUES =
             Path.of("src/test/resources/io/selvedge/kubernetes/fabedge-values.yaml");
-    private static final String LEAST =
+    private static final String REQUIRED_VALUES =
             "--set=cluster.name=beijing,cluster.connectorNode=cloud1,cluster.connectorPublicAddresses={203.0.113.9}";
-    private static final String RANGES =
+    private static final String CIDR_VALUES =
             "--set=cluster.clusterCIDR={10.244.0.0/16},cluster.serviceClusterIPRange={10.96.0.0/16}";
 
     @ParameterizedTest
     @ValueSource(strings = {"helm3", "helm4"})
-    void aReleaseComesChangesAndGoes(String program) throws Exception {
+    void installsUpgradesRollsBackAndUninstalls(String program) throws Exception {
         try (var cluster = ControlPlane.start()) {
-            var at = "--kubeconfig=" + cluster.kubeconfig();
+            var kubeconfig = "--kubeconfig=" + cluster.kubeconfig();
             assertThat(
-                            must(
+                            helmOrFail(
                                     program,
                                     "install",
                                     "selvedge",
                                     CHART,
-                                    at,
+                                    kubeconfig,
                                     "--create-namespace",
-                                    LEAST,
-                                    RANGES))
+                                    REQUIRED_VALUES,
+                                    CIDR_VALUES))
                     .contains("create secret generic authority");
-            assertThat(may(cluster, "list", "secrets", "--namespace=selvedge")).isTrue();
-            assertThat(may(cluster, "list", "secrets", "--all-namespaces")).isFalse();
-            assertThat(may(cluster, "list", "nodes", "--all-namespaces")).isTrue();
+            assertThat(isAllowed(cluster, "list", "secrets", "--namespace=selvedge")).isTrue();
+            assertThat(isAllowed(cluster, "list", "secrets", "--all-namespaces")).isFalse();
+            assertThat(isAllowed(cluster, "list", "nodes", "--all-namespaces")).isTrue();
             var first = hash(cluster);
             for (var framework : List.of("kubeedge", "superedge", "openyurt")) {
-                must(
+                helmOrFail(
                         program,
                         "upgrade",
                         "--no-hooks",
                         "selvedge",
                         CHART,
-                        at,
-                        LEAST,
-                        RANGES,
+                        kubeconfig,
+                        REQUIRED_VALUES,
+                        CIDR_VALUES,
                         "--values=%s/frameworks/%s.yaml".formatted(CHART, framework));
                 assertThat(
                                 cluster.kubectl(
@@ -83,31 +82,31 @@ class ChartIT {
                                         .formatted(framework.equals("kubeedge")));
             }
             assertThat(hash(cluster)).as("the upgrade restarts only edge pods").isEqualTo(first);
-            must(
+            helmOrFail(
                     program,
                     "upgrade",
                     "--no-hooks",
                     "selvedge",
                     CHART,
-                    at,
-                    LEAST,
+                    kubeconfig,
+                    REQUIRED_VALUES,
                     "--values=%s/frameworks/k3s.yaml".formatted(CHART),
                     "--set=monitoring.dashboard=true");
             assertThat(hash(cluster)).isNotEqualTo(first);
-            must(program, "rollback", "selvedge", "1", at);
+            helmOrFail(program, "rollback", "selvedge", "1", kubeconfig);
             assertThat(hash(cluster)).isEqualTo(first);
 
-            must(program, "uninstall", "selvedge", at);
+            helmOrFail(program, "uninstall", "selvedge", kubeconfig);
             assertThat(workloads(cluster)).containsExactly("daemonset.apps/uninstall");
             assertThat(
-                            must(
+                            helmOrFail(
                                     program,
                                     "install",
                                     "selvedge",
                                     CHART,
-                                    at,
-                                    LEAST,
-                                    "--values=" + FABEDGE))
+                                    kubeconfig,
+                                    REQUIRED_VALUES,
+                                    "--values=" + FABEDGE_VALUES))
                     .contains("have no effect", "cluster.connectorAsMediator", "keepalived");
             await().untilAsserted(() ->
                     assertThat(workloads(cluster))
@@ -142,20 +141,21 @@ class ChartIT {
                     agent.resources.limits.memory=64M  | too little for a JVM
                     cloudAgent.resources.limits.memory=64Mi | too little for a JVM
                     """)
-    void whatIsWrongIsNamed(String value, String says) throws Exception {
-        var result = helm("helm4", "template", CHART, LEAST, RANGES, "--set=" + value);
+    void rejectsInvalidValueWithReason(String value, String expectedError) throws Exception {
+        var result =
+                helm("helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, "--set=" + value);
         assertThat(result.code()).isNotZero();
-        assertThat(result.err()).contains(says);
+        assertThat(result.err()).contains(expectedError);
     }
 
     @Test
-    void itsPageAnswersForEveryValueOfFabEdge() throws IOException {
+    void documentsEveryFabEdgeValue() throws IOException {
         var page = Files.readString(Path.of("../../docs/chart.md"));
         JsonNode values =
                 new ObjectMapper()
                         .valueToTree(
                                 new Load(LoadSettings.builder().build())
-                                        .loadFromString(Files.readString(FABEDGE)));
+                                        .loadFromString(Files.readString(FABEDGE_VALUES)));
         values.properties()
                 .forEach(part ->
                         part.getValue()
@@ -168,14 +168,14 @@ class ChartIT {
     }
 
     @Test
-    void itAsksNoClusterWhileItRendersAndNamesThisBuildsImages() throws IOException {
-        try (var templates = Files.list(Deployment.DEPLOY.resolve("templates"))) {
+    void usesNoLookupAndMatchesProjectVersion() throws IOException {
+        try (var templates = Files.list(ChartDeployer.CHART_DIRECTORY.resolve("templates"))) {
             assertThat(templates)
                     .isNotEmpty()
                     .allSatisfy(file -> assertThat(file).content().doesNotContain("lookup"));
         }
         var version =
-                Files.readString(Deployment.DEPLOY.resolve("Chart.yaml"))
+                Files.readString(ChartDeployer.CHART_DIRECTORY.resolve("Chart.yaml"))
                         .replaceFirst("(?s).*appVersion: (\\S+).*", "$1");
         assertThat(Path.of("pom.xml"))
                 .content()
@@ -197,24 +197,24 @@ class ChartIT {
                 "jsonpath={.spec.template.metadata.annotations}");
     }
 
-    private static boolean may(ControlPlane cluster, String verb, String what, String where)
-            throws IOException {
+    private static boolean isAllowed(
+            ControlPlane cluster, String verb, String resource, String scope) throws IOException {
         try {
             cluster.kubectl(
                     "auth",
                     "can-i",
                     verb,
-                    what,
-                    where,
+                    resource,
+                    scope,
                     "--as=system:serviceaccount:selvedge:cloud");
             return true;
-        } catch (IOException refused) {
-            assertThat(refused).hasMessage("no");
+        } catch (IOException denied) {
+            assertThat(denied).hasMessage("no");
             return false;
         }
     }
 
-    private static String must(String program, String... arguments) throws Exception {
+    private static String helmOrFail(String program, String... arguments) throws Exception {
         var result = helm(program, arguments);
         assertThat(result.code()).as(result.err()).isZero();
         assertThat(result.err()).doesNotContain("unknown field");
@@ -225,7 +225,7 @@ class ChartIT {
         var command =
                 new ArrayList<>(
                         List.of(
-                                KubernetesPrograms.find(Path.of("../.."), program).path(program),
+                                KubernetesBinaries.find(Path.of("../.."), program).path(program),
                                 "--namespace=selvedge"));
         command.addAll(List.of(arguments));
         return Exec.run(command, "");

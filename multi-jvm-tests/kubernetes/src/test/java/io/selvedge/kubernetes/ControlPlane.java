@@ -3,9 +3,9 @@
 package io.selvedge.kubernetes;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.ControlPlaneFiles;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
@@ -24,21 +24,22 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A private Kubernetes control plane on the loopback interface: etcd, API server, controller manager and scheduler. RBAC and bound tokens are enabled, and anonymous access is disabled. The only Nodes are those that tests create.
+ * A private Kubernetes control plane on the loopback interface: etcd, API server, controller
+ * manager and scheduler. RBAC and bound tokens are enabled, and anonymous access is disabled. The
+ * only Nodes are those that tests create.
+ *
  * <p>The processes exit on {@link #close} or when this JVM exits. Not thread-safe.
  */
 public final class ControlPlane implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final String STORE = ControlPlaneCommands.STORE;
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    private static final String STORE = ControlPlaneCommands.ETCD_DATA_DIR;
 
-    /**
-     * The repository root, relative to the module directory in which tests run.
-     */
+    /** The repository root, relative to the module directory in which tests run. */
     private static final Path CHECKOUT = Path.of("../..");
 
     private final ControlPlaneCommands commands;
-    private final ClusterFolder cluster;
-    private final List<ServerProcess> others = new ArrayList<>();
+    private final ControlPlaneFiles cluster;
+    private final List<ServerProcess> controllers = new ArrayList<>();
     private ServerProcess etcd;
     private ServerProcess apiServer;
     private int backups;
@@ -51,18 +52,21 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * Starts a control plane and waits until it is ready. This takes about five seconds once the binaries are installed.
+     * Starts a control plane and waits until it is ready. This takes about five seconds once the
+     * binaries are installed.
      */
-    static ControlPlane start() throws IOException, KubernetesPrograms.Unavailable {
-        var programs = KubernetesPrograms.find(CHECKOUT);
-        var folder = Files.createTempDirectory("selvedge-kubernetes");
+    static ControlPlane start() throws IOException, KubernetesBinaries.Unavailable {
+        var programs = KubernetesBinaries.find(CHECKOUT);
+        var directory = Files.createTempDirectory("selvedge-kubernetes");
         var started =
                 new ControlPlane(
                         new ControlPlaneCommands(
-                                programs, ClusterFolder.create(folder, freePort()), freePort()));
+                                programs,
+                                ControlPlaneFiles.create(directory, freePort()),
+                                freePort()));
         try {
             started.awaitReady();
-            started.startOthers();
+            started.startControllers();
             started.await("get", "serviceaccount", "default");
             return started;
         } catch (IOException | RuntimeException failed) {
@@ -72,58 +76,51 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * Returns the directory with the cluster's keys and certificates, which also provides the port of the API server.
+     * Returns the directory with the cluster's keys and certificates, which also provides the port
+     * of the API server.
      */
-    ClusterFolder folder() {
+    ControlPlaneFiles directory() {
         return cluster;
     }
 
-    /**
-     * Returns the kubeconfig of the cluster administrator.
-     */
+    /** Returns the kubeconfig of the cluster administrator. */
     public Path kubeconfig() {
-        return cluster.kubeconfig(ClusterFolder.ADMIN);
+        return cluster.kubeconfig(ControlPlaneFiles.ADMIN);
     }
 
-    /**
-     * Returns a kubeconfig for a service account, with a bound token that expires.
-     */
+    /** Returns a kubeconfig for a service account, with a bound token that expires. */
     public Path kubeconfigOf(String namespace, String serviceAccount) throws IOException {
         var token = kubectl("create", "token", serviceAccount, "--namespace", namespace).strip();
         return cluster.writeBearer(namespace + "-" + serviceAccount, token);
     }
 
     /**
-     * Runs kubectl as the cluster administrator and returns its output. Throws {@link IOException} if kubectl fails.
+     * Runs kubectl as the cluster administrator and returns its output. Throws {@link IOException}
+     * if kubectl fails.
      */
     public String kubectl(String... arguments) throws IOException {
         return run("", arguments);
     }
 
-    /**
-     * Applies manifests with {@code kubectl apply}.
-     */
+    /** Applies manifests with {@code kubectl apply}. */
     public String apply(String manifests) throws IOException {
         return run(manifests, "apply", "-f", "-");
     }
 
-    /**
-     * Applies manifests as a server-side dry run, so that nothing is stored.
-     */
-    public String rehearse(String manifests) throws IOException {
+    /** Applies manifests as a server-side dry run, so that nothing is stored. */
+    public String applyDryRun(String manifests) throws IOException {
         return run(manifests, "apply", "--dry-run=server", "-f", "-");
     }
 
     /**
-     * Returns the audit log of the requests made by service accounts in the {@code selvedge} namespace, one JSON line per request.
+     * Returns the audit log of the requests made by service accounts in the {@code selvedge}
+     * namespace, one JSON line per request.
      */
-    public List<String> audited() throws IOException {
+    public List<String> auditLog() throws IOException {
         return Files.readAllLines(cluster.path(ControlPlaneCommands.AUDIT_LOG));
     }
 
-    /**
-     * Suspends the API server. Its connections stay open, but requests get no response.
-     */
+    /** Suspends the API server. Its connections stay open, but requests get no response. */
     public void freeze() {
         apiServer.freeze();
     }
@@ -132,24 +129,18 @@ public final class ControlPlane implements AutoCloseable {
         apiServer.thaw();
     }
 
-    /**
-     * Kills the API server. The data in etcd is kept.
-     */
+    /** Kills the API server. The data in etcd is kept. */
     public void kill() {
         apiServer.close();
     }
 
-    /**
-     * Restarts the API server on the same port and waits until it is ready.
-     */
-    public void startAgain() throws IOException {
+    /** Restarts the API server on the same port and waits until it is ready. */
+    public void restartApiServer() throws IOException {
         apiServer = start(commands.apiServer());
         awaitReady();
     }
 
-    /**
-     * Compacts etcd, which discards all revisions before the latest.
-     */
+    /** Compacts etcd, which discards all revisions before the latest. */
     public void compact() throws IOException, InterruptedException {
         var list = new ObjectMapper().readTree(kubectl("get", "--raw", "/api/v1/nodes?limit=1"));
         var request =
@@ -163,33 +154,32 @@ public final class ControlPlane implements AutoCloseable {
                                                 .formatted(list.at("/metadata/resourceVersion"))))
                         .build();
         try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            var answer = client.send(request, HttpResponse.BodyHandlers.ofString());
-            if (answer.statusCode() != HttpURLConnection.HTTP_OK) {
-                throw new IOException(answer.body());
+            var response = client.send(request, HttpResponse.BodyHandlers.ofString());
+            if (response.statusCode() != HttpURLConnection.HTTP_OK) {
+                throw new IOException(response.body());
             }
         }
     }
 
     /**
-     * Restarts the Kubernetes components with a new CA, new certificates and new keys. All earlier kubeconfigs become invalid.
+     * Restarts the Kubernetes components with a new CA, new certificates and new keys. All earlier
+     * kubeconfigs become invalid.
      */
-    public void renew() throws IOException {
-        others.forEach(ServerProcess::close);
-        others.clear();
+    public void rotateCa() throws IOException {
+        controllers.forEach(ServerProcess::close);
+        controllers.clear();
         kill();
-        ClusterFolder.create(cluster.folder(), cluster.port());
-        startAgain();
-        startOthers();
+        ControlPlaneFiles.create(cluster.directory(), cluster.port());
+        restartApiServer();
+        startControllers();
     }
 
-    private void startOthers() throws IOException {
-        others.add(start(commands.controllers()));
-        others.add(start(commands.scheduler()));
+    private void startControllers() throws IOException {
+        controllers.add(start(commands.controllers()));
+        controllers.add(start(commands.scheduler()));
     }
 
-    /**
-     * Copies the current etcd data for {@link #restore}, and returns the path of the copy.
-     */
+    /** Copies the current etcd data for {@link #restore}, and returns the path of the copy. */
     public Path backup() throws IOException {
         var backup = cluster.path("backup" + ++backups);
         etcd.freeze();
@@ -198,24 +188,22 @@ public final class ControlPlane implements AutoCloseable {
         return backup;
     }
 
-    /**
-     * Replaces the etcd data with a backup, discarding all later changes.
-     */
+    /** Replaces the etcd data with a backup, discarding all later changes. */
     public void restore(Path backup) throws IOException {
         apiServer.close();
         etcd.close();
         delete(cluster.path(STORE));
         copy(backup, cluster.path(STORE));
         etcd = start(commands.etcd());
-        startAgain();
+        restartApiServer();
     }
 
     @Override
     public void close() throws IOException {
-        others.reversed().forEach(ServerProcess::close);
+        controllers.reversed().forEach(ServerProcess::close);
         apiServer.close();
         etcd.close();
-        delete(cluster.folder());
+        delete(cluster.directory());
     }
 
     private static void copy(Path from, Path to) throws IOException {
@@ -226,11 +214,11 @@ public final class ControlPlane implements AutoCloseable {
         }
     }
 
-    private static void delete(Path folder) throws IOException {
-        if (Files.notExists(folder)) {
+    private static void delete(Path directory) throws IOException {
+        if (Files.notExists(directory)) {
             return;
         }
-        try (var files = Files.walk(folder)) {
+        try (var files = Files.walk(directory)) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -238,25 +226,27 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     private ServerProcess start(List<String> command) throws IOException {
-        return ServerProcess.start(cluster.folder(), command);
+        return ServerProcess.start(cluster.directory(), command);
     }
 
     private void awaitReady() throws IOException {
         await("get", "--raw", "/readyz");
     }
 
-    private void await(String... question) throws IOException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+    private void await(String... arguments) throws IOException {
+        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (true) {
             try {
-                kubectl(question);
+                kubectl(arguments);
                 return;
             } catch (IOException notYet) {
                 if (System.nanoTime() > deadline) {
                     throw new IOException(
                             "Kubernetes is not ready after %s: %s%n%s"
                                     .formatted(
-                                            PATIENCE, notYet.getMessage(), apiServer.lastWords()),
+                                            START_TIMEOUT,
+                                            notYet.getMessage(),
+                                            apiServer.logTail()),
                             notYet);
                 }
                 // Poll, because the API server offers no readiness signal to wait for.
@@ -271,12 +261,12 @@ public final class ControlPlane implements AutoCloseable {
         try (var in = kubectl.getOutputStream()) {
             in.write(input.getBytes(StandardCharsets.UTF_8));
         }
-        var said = new String(kubectl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        var output = new String(kubectl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (kubectl.waitFor() != 0) {
-                throw new IOException(said.strip());
+                throw new IOException(output.strip());
             }
-            return said;
+            return output;
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for kubectl", stopped);

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how a real API server validates the custom resources of Selvedge and FabEdge when they are applied with kubectl.
+ * Tests how a real API server validates the custom resources of Selvedge and FabEdge when they are
+ * applied with kubectl.
  */
 @Tag("kubernetes")
 class CustomResourcesIT {
@@ -41,7 +42,7 @@ class CustomResourcesIT {
 
     @BeforeAll
     static void deploy() throws IOException {
-        Deployment.apply(KUBERNETES.get());
+        ChartDeployer.apply(KUBERNETES.get());
     }
 
     @AfterEach
@@ -60,36 +61,36 @@ class CustomResourcesIT {
                     networking.k8s.io/v1     | ServiceCIDR | cidrs: [100.71.3.0/24] | 100.71.0.0/16 of Fabric beijing
                     crd.projectcalico.org/v1 | IPPool      | cidr: 10.244.0.0/16    | 10.244.128.0/17 of Fabric beijing
                     """)
-    void refusesWhatOverlapsAnotherObject(String version, String kind, String spec, String whose)
-            throws IOException {
+    void rejectsCidrThatOverlapsAnotherObject(
+            String version, String kind, String spec, String conflict) throws IOException {
         apply(FABRIC + SHANGHAI);
 
-        awaitRefusal(object(version, kind, "new", spec), "overlaps " + whose);
+        awaitRejection(object(version, kind, "new", spec), "overlaps " + conflict);
     }
 
     @Test
-    void refusesAFabricOrANodeThatDoesNotFit() throws IOException {
+    void rejectsFabricOrNodeThatConflictsWithOtherObjects() throws IOException {
         apply(FABRIC + SHANGHAI);
 
-        awaitRefusal(FABRIC.replace("100.71.", "10.50."), "of Cluster shanghai");
-        awaitRefusal(
+        awaitRejection(FABRIC.replace("100.71.", "10.50."), "of Cluster shanghai");
+        awaitRejection(
                 FABRIC.replace("10.96.", "10.97.").replace("100.71.", "10.96."),
                 "of ServiceCIDR kubernetes");
         apply(object("crd.projectcalico.org/v1", "IPPool", "cloud", "cidr: 10.244.0.0/17"));
-        awaitRefusal(FABRIC.replace("10.244.128.0", "10.244.0.0"), "of IPPool cloud");
-        awaitRefusal(FABRIC.replace("beijing", "second"), "a cluster has one Fabric");
-        awaitRefusal(nodeWith("10.244.1.0/24, 10.9.0.0/24"), "10.9.0.0/24 is no prefix inside");
+        awaitRejection(FABRIC.replace("10.244.128.0", "10.244.0.0"), "of IPPool cloud");
+        awaitRejection(FABRIC.replace("beijing", "second"), "a cluster has one Fabric");
+        awaitRejection(nodeWith("10.244.1.0/24, 10.9.0.0/24"), "10.9.0.0/24 is no prefix inside");
     }
 
     @Test
-    void takesWhatMayOverlap() throws IOException {
+    void acceptsPermittedOverlaps() throws IOException {
         apply(FABRIC);
-        awaitRefusal(nodeWith("10.9.0.0/24"), "Fabric beijing");
+        awaitRejection(nodeWith("10.9.0.0/24"), "Fabric beijing");
 
         assertThat(
                         KUBERNETES
                                 .get()
-                                .rehearse(
+                                .applyDryRun(
                                         nodeWith("10.244.1.0/24")
                                                 + object(
                                                         "fabedge.io/v1alpha1",
@@ -128,13 +129,14 @@ class CustomResourcesIT {
     }
 
     /**
-     * Waits until a dry run of the manifests is rejected. An admission policy sees new objects after a short delay, and new kinds within 30 seconds.
+     * Waits until a dry run of the manifests is rejected. An admission policy sees new objects
+     * after a short delay, and new kinds within 30 seconds.
      */
-    private static void awaitRefusal(String manifests, String why) {
+    private static void awaitRejection(String manifests, String expectedError) {
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() ->
-                        assertThatThrownBy(() -> KUBERNETES.get().rehearse(manifests))
-                                .hasMessageContaining(why));
+                        assertThatThrownBy(() -> KUBERNETES.get().applyDryRun(manifests))
+                                .hasMessageContaining(expectedError));
     }
 
     private static String kubectl(String... arguments) throws IOException {
@@ -146,7 +148,7 @@ class CustomResourcesIT {
     }
 
     @Test
-    void takesWhatFabEdgeTakes() throws IOException {
+    void acceptsFabEdgeResources() throws IOException {
         apply(
                 """
                 apiVersion: fabedge.io/v1alpha1
@@ -209,7 +211,7 @@ class CustomResourcesIT {
     }
 
     @Test
-    void showsHowACommunityFares() throws IOException {
+    void showsCommunityStatusInKubectl() throws IOException {
         apply(FABRIC);
         apply(
                 """
@@ -263,21 +265,22 @@ class CustomResourcesIT {
                 "name: beijing             | name: bei.jing           | without dots",
                 "connectors: [{ node: cloud1, publicAddresses: [203.0.113.9, connector.example.com] }] | connectors: [] | at least 1",
             })
-    void refusesAFabricThatCannotBe(String good, String bad, String why) throws IOException {
+    void rejectsInvalidFabric(String good, String bad, String expectedError) throws IOException {
         apply(FABRIC);
         assertThat(FABRIC).contains(good);
-        assertThatThrownBy(() -> apply(FABRIC.replace(good, bad))).hasMessageContaining(why);
+        assertThatThrownBy(() -> apply(FABRIC.replace(good, bad)))
+                .hasMessageContaining(expectedError);
     }
 
     @Test
-    void nodesHaveAddressesOfEitherFamily() throws IOException {
+    void acceptsIpv6FabricCidr() throws IOException {
         apply(FABRIC.replace("100.71.0.0/16", "fd71:5e1::/64"));
         assertThat(kubectl("get", "fabrics", "--field-selector", "spec.fabricCIDR=fd71:5e1::/64"))
                 .contains("beijing");
     }
 
     @Test
-    void refusesAMemberWithoutItsCluster() {
+    void rejectsMemberWithoutClusterPrefix() {
         assertThatThrownBy(() ->
                         apply(
                                 """

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("kubernetes")
 class DiscoveryIT {
-    private static final String SEEN = "[192.0.2.7]";
+    private static final String CLOUD_POD_ADDRESSES = "[192.0.2.7]";
 
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
-    @TempDir private Path account = Path.of("");
+    @TempDir private Path serviceAccountDirectory = Path.of("");
 
     @AfterEach
     void clear() throws IOException {
@@ -35,12 +35,12 @@ class DiscoveryIT {
     }
 
     @Test
-    void podsAreFoundAgainAfterSilenceAndWithNewCredentials() throws IOException {
+    void rediscoversPodsAfterApiOutageAndCaRotation() throws IOException {
         var kubernetes = KUBERNETES.get();
-        Deployment.apply(kubernetes);
+        ChartDeployer.apply(kubernetes);
         kubernetes.apply(
                 "{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"metadata\":{\"name\":\"cloud7\"}}");
-        Deployment.pod(kubernetes, "cloud", "cloud7");
+        ChartDeployer.createPod(kubernetes, "cloud", "cloud7");
         kubernetes.kubectl(
                 "patch",
                 "pod/cloud-cloud7",
@@ -48,50 +48,52 @@ class DiscoveryIT {
                 "--subresource=status",
                 "-p",
                 "status: { phase: Running, podIP: 192.0.2.7 }");
-        project();
-        var asker = fork();
+        writeServiceAccountFiles();
+        var discovery = fork();
         try {
-            until(asker, SEEN, "pod found at startup");
-            Rights.requireExactly(kubernetes, "selvedge-discovery");
+            awaitPods(discovery, CLOUD_POD_ADDRESSES, "pod found at startup");
+            RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-discovery");
             kubernetes.freeze();
-            until(asker, "[]", "unresponsive API server detected");
+            awaitPods(discovery, "[]", "unresponsive API server detected");
             kubernetes.thaw();
-            until(asker, SEEN, "pod found after the API server resumed");
-            kubernetes.renew();
-            until(asker, "[]", "changed CA detected");
-            project();
-            until(asker, SEEN, "pod found with the new token and CA");
+            awaitPods(discovery, CLOUD_POD_ADDRESSES, "pod found after the API server resumed");
+            kubernetes.rotateCa();
+            awaitPods(discovery, "[]", "changed CA detected");
+            writeServiceAccountFiles();
+            awaitPods(discovery, CLOUD_POD_ADDRESSES, "pod found with the new token and CA");
         } finally {
-            asker.destroyForcibly();
+            discovery.destroyForcibly();
         }
     }
 
-    private static void until(Process asker, String pods, String what) {
-        long began = System.nanoTime();
-        await(what)
+    private static void awaitPods(Process discovery, String pods, String description) {
+        long start = System.nanoTime();
+        await(description)
                 .atMost(Duration.ofSeconds(45))
                 .until(
                         () -> {
-                            asker.getOutputStream().write('\n');
-                            asker.getOutputStream().flush();
-                            return asker.inputReader(StandardCharsets.UTF_8).readLine();
+                            discovery.getOutputStream().write('\n');
+                            discovery.getOutputStream().flush();
+                            return discovery.inputReader(StandardCharsets.UTF_8).readLine();
                         },
                         pods::equals);
         System.out.printf(
-                "FIGURE discovery, %s: %.1f s%n", what, (System.nanoTime() - began) / 1e9);
+                "FIGURE discovery, %s: %.1f s%n", description, (System.nanoTime() - start) / 1e9);
     }
 
     /**
-     * Writes the service account's namespace, token and CA certificate, as the kubelet does for a projected volume.
+     * Writes the service account's namespace, token and CA certificate, as the kubelet does for a
+     * projected volume.
      */
-    private void project() throws IOException {
+    private void writeServiceAccountFiles() throws IOException {
         var kubernetes = KUBERNETES.get();
-        AtomicFile.write(account.resolve("namespace"), "selvedge");
+        AtomicFile.write(serviceAccountDirectory.resolve("namespace"), "selvedge");
         AtomicFile.write(
-                account.resolve("token"),
+                serviceAccountDirectory.resolve("token"),
                 kubernetes.kubectl("create", "token", "cloud", "--namespace=selvedge").strip());
         AtomicFile.write(
-                account.resolve("ca.crt"), Files.readString(kubernetes.folder().path("ca.crt")));
+                serviceAccountDirectory.resolve("ca.crt"),
+                Files.readString(kubernetes.directory().path("ca.crt")));
     }
 
     private Process fork() throws IOException {
@@ -103,11 +105,13 @@ class DiscoveryIT {
                         "-cp",
                         System.getProperty("java.class.path"),
                         RunningPodsMain.class.getName(),
-                        account.toString(),
+                        serviceAccountDirectory.toString(),
                         "app=cloud");
         builder.environment().put("KUBERNETES_SERVICE_HOST", "127.0.0.1");
         builder.environment()
-                .put("KUBERNETES_SERVICE_PORT", Integer.toString(KUBERNETES.get().folder().port()));
+                .put(
+                        "KUBERNETES_SERVICE_PORT",
+                        Integer.toString(KUBERNETES.get().directory().port()));
         return builder.redirectError(Path.of("target", "discovery.log").toFile()).start();
     }
 }

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.IntentSourceContract;
-import io.selvedge.intent.manifest.IntentTexts;
+import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +33,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the Kubernetes intent source meets the same contract as a directory of manifests, using only the permissions that {@code deploy/} grants.
+ * Tests that the Kubernetes intent source meets the same contract as a directory of manifests,
+ * using only the permissions that {@code deploy/} grants.
  */
 @Tag("kubernetes")
 class KubernetesIntentSourceIT extends IntentSourceContract {
@@ -56,7 +57,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     @BeforeAll
     static void deploy() throws IOException {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
-        Deployment.apply(KUBERNETES.get());
+        ChartDeployer.apply(KUBERNETES.get());
     }
 
     @AfterAll
@@ -74,7 +75,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     @Override
     protected IntentSource source(int edges) throws IOException {
         change(edges);
-        return source(Deployment.cloudNode(KUBERNETES.get()));
+        return source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()));
     }
 
     private IntentSource source(ApiAccess access) {
@@ -85,20 +86,20 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                 List.of(),
                 version,
                 0.5,
-                ObjectListener.NOBODY);
+                ObjectListener.NONE);
     }
 
     @Override
     protected void change(int edges) throws IOException {
         thaw();
-        KUBERNETES.get().apply(IntentTexts.fabricOf(edges));
-        var gone = new ArrayList<>(List.of("delete"));
+        KUBERNETES.get().apply(SampleManifests.fabricOf(edges));
+        var deleteCommand = new ArrayList<>(List.of("delete"));
         kubectl("get", "nodes", "-o", "name")
                 .lines()
                 .filter(node -> Integer.parseInt(node.replace("node/node", "")) > edges)
-                .forEach(gone::add);
-        if (gone.size() > 1) {
-            kubectl(gone.toArray(String[]::new));
+                .forEach(deleteCommand::add);
+        if (deleteCommand.size() > 1) {
+            kubectl(deleteCommand.toArray(String[]::new));
         }
     }
 
@@ -108,7 +109,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     @Override
-    protected void spoil() {
+    protected void makeUnreadable() {
         KUBERNETES.get().freeze();
         frozen = true;
     }
@@ -125,43 +126,44 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     @Test
-    void anApiServerThatIsKilledAndForgetsVersionsLosesNothing() throws Throwable {
-        losesNothingBy(() -> {
+    void losesNoObjectsAfterCompactionAndApiServerRestart() throws Throwable {
+        assertNoObjectsLostDuring(() -> {
             KUBERNETES.get().compact();
             KUBERNETES.get().kill();
-            KUBERNETES.get().startAgain();
+            KUBERNETES.get().restartApiServer();
         });
     }
 
     @Test
-    void aNewCaIsBelievedOnceTheKubeconfigHasIt() throws Throwable {
-        losesNothingBy(() -> {
-            KUBERNETES.get().renew();
+    void trustsNewCaOnceKubeconfigContainsIt() throws Throwable {
+        assertNoObjectsLostDuring(() -> {
+            KUBERNETES.get().rotateCa();
             await().untilAsserted(() ->
                     assertThat(last().toString())
                             .contains("last heard", "its certificate is not believed"));
-            Deployment.cloudNode(KUBERNETES.get());
+            ChartDeployer.cloudNodeAccess(KUBERNETES.get());
         });
     }
 
-    private void losesNothingBy(Executable trouble) throws Throwable {
+    private void assertNoObjectsLostDuring(Executable disruption) throws Throwable {
         try (var source = source(3)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 3);
 
-            trouble.execute();
+            disruption.execute();
             change(4);
             await().until(() -> edges(last()) == 4);
         }
-        assertThat(heard).allMatch(each -> each instanceof Declared.Unreadable || edges(each) >= 3);
+        assertThat(updates)
+                .allMatch(each -> each instanceof DeclaredObjects.Unreadable || edges(each) >= 3);
     }
 
     @Test
-    void aRestoredBackupLosesNothing() throws Exception {
+    void losesNoObjectsWhenEtcdBackupIsRestored() throws Exception {
         try (var source = source(2)) {
             KUBERNETES.get().apply(COMMUNITY);
             var backup = KUBERNETES.get().backup();
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 2);
             kubectl("delete", "community", "ended");
             change(4);
@@ -170,8 +172,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
             KUBERNETES.get().restore(backup);
             await().until(() -> last().toString().contains("knows less than before"));
-            assertThat(((Declared.Whole) last()).rejections())
-                    .extracting(Declared.Rejection::key)
+            assertThat(((DeclaredObjects.Snapshot) last()).rejections())
+                    .extracting(DeclaredObjects.Rejection::key)
                     .containsExactly("Node node1", "Node node3", "Node node4", "Community ended");
 
             kubectl("delete", "community", "ended");
@@ -182,34 +184,34 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     @Test
-    void manyThatGoAtOnceWaitForAWord() throws Exception {
+    void requiresConfirmationForMassDeletion() throws Exception {
         try (var source = source(6)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 6);
 
             kubectl("delete", "nodes", "--all");
             await().until(() -> rejected() == 7);
-            var number = CONFIRMATION.matcher(last().toString());
-            assertThat(number.find()).isTrue();
-            kubectl("annotate", "--overwrite", "fabrics", "--all", number.group());
+            var confirmation = CONFIRMATION.matcher(last().toString());
+            assertThat(confirmation.find()).isTrue();
+            kubectl("annotate", "--overwrite", "fabrics", "--all", confirmation.group());
             await().until(() -> rejected() == 0);
         }
     }
 
     private int rejected() {
-        return last() instanceof Declared.Whole whole ? whole.rejections().size() : -1;
+        return last() instanceof DeclaredObjects.Snapshot whole ? whole.rejections().size() : -1;
     }
 
     @Test
-    void calicoIsNoticedWhenItComes() throws Exception {
-        for (var kind : Deployment.CALICO) {
+    void detectsCalicoInstalledAfterStart() throws Exception {
+        for (var kind : ChartDeployer.CALICO_CRDS) {
             kubectl("delete", "crd", kind);
         }
         try (var source = source(1)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 1);
 
-            Deployment.applyCalico(KUBERNETES.get());
+            ChartDeployer.applyCalico(KUBERNETES.get());
             add(
                     """
                     apiVersion: crd.projectcalico.org/v1
@@ -222,7 +224,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     @Test
-    void aRightThatWasMissingIsNoticedWhenItIsGiven() throws Exception {
+    void recoversWhenMissingPermissionIsGranted() throws Exception {
         kubectl(
                 "patch",
                 "clusterrole",
@@ -240,20 +242,20 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                                         "--as=system:serviceaccount:selvedge:cloud"))
                         .hasMessageContaining("no"));
         try (var source = source(1)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> rejected() == 1);
             assertThat(last().toString()).contains("list and watch clusters.fabedge.io");
 
-            kubectl("apply", "-f", Deployment.DEPLOY.resolve("rbac").toString());
+            kubectl("apply", "-f", ChartDeployer.CHART_DIRECTORY.resolve("rbac").toString());
             await().until(() -> edges(last()) == 1);
         }
     }
 
     @Test
-    void whoMayNotAskIsTold() throws Exception {
-        var stranger = KUBERNETES.get().kubeconfigOf("default", "default");
-        try (var source = source(new ApiAccess(stranger))) {
-            source.start(heard::add);
+    void reportsForbiddenForUnauthorizedServiceAccount() throws Exception {
+        var unauthorized = KUBERNETES.get().kubeconfigOf("default", "default");
+        try (var source = source(new ApiAccess(unauthorized))) {
+            source.start(updates::add);
             await().until(() -> last().toString().contains("forbidden"));
         }
     }

@@ -15,20 +15,19 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Runs the demo on a fabric whose authority reads the desired state from a Kubernetes cluster. Requires root.
+ * Runs the demo on a fabric whose authority reads the desired state from a Kubernetes cluster.
+ * Requires root.
  */
 @Tag("kubernetes")
 class KubernetesLabIT {
-    /**
-     * Only checks that a control plane can run on this host. The lab starts its own API server.
-     */
+    /** Only checks that a control plane can run on this host. The lab starts its own API server. */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
-    void everyPromiseHoldsThoughTheApiServerIsKilled() throws IOException {
-        var report = folder.resolve("report.json");
+    void demoPassesWhenApiServerIsKilled() throws IOException {
+        var report = directory.resolve("report.json");
         int code =
                 new CommandLine(new DemoCommand())
                         .execute(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kubernetes;
 
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.testkit.ResetAfterFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,33 +15,37 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A JUnit extension that shares one {@link ControlPlane} among all tests of a JVM and stops it after the last test. After a failed test, the control plane is replaced with a new one.
- * <p>Usage: {@code @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();}
- * <p>On a host that cannot run a control plane, the tests are skipped, and {@code ./selvedge test} lists them at the end of its output.
+ * A JUnit extension that shares one {@link ControlPlane} among all tests of a JVM and stops it
+ * after the last test. After a failed test, the control plane is replaced with a new one.
+ *
+ * <p>Usage: {@code @RegisterExtension static final KubernetesServer KUBERNETES = new
+ * KubernetesServer();}
+ *
+ * <p>On a host that cannot run a control plane, the tests are skipped, and {@code ./selvedge test}
+ * lists them at the end of its output.
  */
 public final class KubernetesServer extends ResetAfterFailure implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(KubernetesServer.class);
 
     /**
-     * The file that lists skipped test classes, relative to the module directory in which tests run.
+     * The file that lists skipped test classes, relative to the module directory in which tests
+     * run.
      */
     private static final Path NOT_RUN = Path.of("../../target/not-run");
 
     private @Nullable ControlPlane server;
 
-    /**
-     * The result of starting the control plane, shared by all test classes.
-     */
-    private sealed interface Start {
-        record Done(ControlPlane server) implements Start, AutoCloseable {
+    /** The result of starting the control plane, shared by all test classes. */
+    private sealed interface StartResult {
+        record Started(ControlPlane server) implements StartResult, AutoCloseable {
             @Override
             public void close() throws IOException {
                 server.close();
             }
         }
 
-        record Impossible(String reason) implements Start {}
+        record Skipped(String reason) implements StartResult {}
     }
 
     @Override
@@ -49,10 +53,11 @@ public final class KubernetesServer extends ResetAfterFailure implements BeforeA
         var start =
                 context.getRoot()
                         .getStore(NAMESPACE)
-                        .computeIfAbsent(Start.class, _ -> startOne(), Start.class);
+                        .computeIfAbsent(
+                                StartResult.class, _ -> startControlPlane(), StartResult.class);
         switch (start) {
-            case Start.Done(var started) -> server = started;
-            case Start.Impossible(var reason) -> {
+            case StartResult.Started(var started) -> server = started;
+            case StartResult.Skipped(var reason) -> {
                 var test = context.getRequiredTestClass().getName();
                 Files.createDirectories(NOT_RUN.toAbsolutePath().getParent());
                 Files.writeString(
@@ -68,7 +73,7 @@ public final class KubernetesServer extends ResetAfterFailure implements BeforeA
     @Override
     protected void afterTearDown(ExtensionContext context) {
         try {
-            context.getRoot().getStore(NAMESPACE).remove(Start.class);
+            context.getRoot().getStore(NAMESPACE).remove(StartResult.class);
             get().close();
             beforeAll(context);
         } catch (IOException failed) {
@@ -76,21 +81,21 @@ public final class KubernetesServer extends ResetAfterFailure implements BeforeA
         }
     }
 
-    /**
-     * Returns the shared control plane. Tests must undo their changes to it.
-     */
+    /** Returns the shared control plane. Tests must undo their changes to it. */
     public ControlPlane get() {
         if (server == null) {
-            throw new IllegalStateException("the control plane has not been started; register the extension in a" + " static field");
+            throw new IllegalStateException(
+                    "the control plane has not been started; register the extension in a"
+                            + " static field");
         }
         return server;
     }
 
-    private static Start startOne() {
+    private static StartResult startControlPlane() {
         try {
-            return new Start.Done(ControlPlane.start());
-        } catch (KubernetesPrograms.Unavailable reason) {
-            return new Start.Impossible(String.valueOf(reason.getMessage()));
+            return new StartResult.Started(ControlPlane.start());
+        } catch (KubernetesBinaries.Unavailable reason) {
+            return new StartResult.Skipped(String.valueOf(reason.getMessage()));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -5,12 +5,12 @@ package io.selvedge.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntent;
-import io.selvedge.intent.manifest.IntentTexts;
+import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.KubernetesStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,7 +31,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the status fields, conditions and events that Selvedge writes to Kubernetes objects, using a real API server.
+ * Tests the status fields, conditions and events that Selvedge writes to Kubernetes objects, using
+ * a real API server.
  */
 @Tag("apiserver")
 class KubernetesStatusIT {
@@ -54,7 +55,7 @@ class KubernetesStatusIT {
     /**
      * A Node with the same pod CIDR as another Node, which Kubernetes accepts without a warning.
      */
-    private static final String COPIED =
+    private static final String NODE_WITH_DUPLICATE_CIDR =
             """
             apiVersion: v1
             kind: Node
@@ -68,11 +69,11 @@ class KubernetesStatusIT {
             "unresponsive":[],"errors":[],"problem":null}
             """;
 
-    private static final String ANSWER =
+    private static final String POLL_RESPONSE =
             "{\"status\":200,\"body\":{\"nodes\":[%s,%s,%s],\"communities\":{\"line-1\":[\"node1\",\"node2\"]}}}"
                     .formatted(NODE.formatted(0), NODE.formatted(1), NODE.formatted(2));
 
-    private final AtomicInteger looks = new AtomicInteger();
+    private final AtomicInteger polls = new AtomicInteger();
     @TempDir private Path state = Path.of("");
     private KubernetesStatus status;
     private KubernetesIntentSource source;
@@ -80,7 +81,7 @@ class KubernetesStatusIT {
     @BeforeAll
     static void deploy() throws IOException {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
-        Deployment.apply(KUBERNETES.get());
+        ChartDeployer.apply(KUBERNETES.get());
     }
 
     @AfterAll
@@ -89,33 +90,34 @@ class KubernetesStatusIT {
     }
 
     /**
-     * Starts the status writer and the intent source as a cloud node does, with a fixed response in place of the other nodes.
+     * Starts the status writer and the intent source as a cloud node does, with a fixed response in
+     * place of the other nodes.
      */
     @BeforeEach
     void start() throws IOException {
-        KUBERNETES.get().apply(IntentTexts.fabricOf(2) + OBJECTS);
-        var access = Deployment.cloudNode(KUBERNETES.get());
+        KUBERNETES.get().apply(SampleManifests.fabricOf(2) + OBJECTS);
+        var access = ChartDeployer.cloudNodeAccess(KUBERNETES.get());
         status =
                 KubernetesStatus.start(
                         access,
                         new KubernetesStatus.Nodes(
                                 _ -> {
-                                    looks.incrementAndGet();
-                                    return ANSWER;
+                                    polls.incrementAndGet();
+                                    return POLL_RESPONSE;
                                 },
                                 Map::of));
-        status.writes(true);
+        status.leader(true);
         var version = new ClusterVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
                         access, EnumSet.allOf(IntentKind.class), List.of(), version, 0.5, status);
-        var standing = new EffectiveIntent(state.resolve("good"), _ -> List.of());
+        var effective = new EffectiveIntent(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
-            if (declared instanceof Declared.Whole whole) {
+            if (declared instanceof DeclaredObjects.Snapshot whole) {
                 try {
-                    status.wants(whole, standing.take("kubernetes", whole));
-                } catch (IOException full) {
-                    throw new UncheckedIOException(full);
+                    status.updateIntent(whole, effective.update("kubernetes", whole));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
                 }
             }
         });
@@ -135,7 +137,7 @@ class KubernetesStatusIT {
     }
 
     @Test
-    void objectsSayHowTheyFare() throws IOException {
+    void writesStatusConditionsToObjects() throws IOException {
         assertThat(kubectl("get", "communities", "--no-headers").split(" +"))
                 .startsWith("line-1", "[\"beijing.node1\",\"beijing.node2\"]", "True", "1", "1");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
@@ -152,38 +154,40 @@ class KubernetesStatusIT {
     }
 
     @Test
-    void whileNothingChangesNothingIsWritten() throws IOException {
+    void writesNothingWhileStatusIsUnchanged() throws IOException {
         kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
         kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
         long written = writes();
-        int before = looks.get();
+        int before = polls.get();
         kubectl("annotate", "--overwrite", "nodes", "--all", "note=" + before);
-        await().until(() -> looks.get() > before + 3);
+        await().until(() -> polls.get() > before + 3);
         assertThat(writes()).isEqualTo(written).isPositive();
     }
 
     private static long writes() throws IOException {
-        return KUBERNETES.get().audited().stream()
+        return KUBERNETES.get().auditLog().stream()
                 .filter(request -> request.contains("\"verb\":\"patch\""))
                 .count();
     }
 
     /**
-     * Also checks that the permissions of a cloud node match the requests that it made in all tests so far.
+     * Also checks that the permissions of a cloud node match the requests that it made in all tests
+     * so far.
      */
     @Test
-    void aRefusalIsSaidWithBothNamesAndByNoMoreThanItsRights() throws IOException {
-        KUBERNETES.get().apply(COPIED);
+    void reportsBothConflictingNodesUsingMinimalPermissions() throws IOException {
+        KUBERNETES.get().apply(NODE_WITH_DUPLICATE_CIDR);
         kubectl("wait", "--for=condition=SelvedgeAccepted=False", "node/copied", "--timeout=60s");
         await().until(() ->
                 kubectl("get", "events")
                         .matches(
                                 "(?s).*Warning +Refused +node/copied +Node copied: .*10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1.*"));
-        await().untilAsserted(() -> Rights.requireExactly(KUBERNETES.get(), "selvedge-cloud"));
+        await().untilAsserted(() ->
+                RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-cloud"));
     }
 
     @Test
-    void whatIsHeldBackIsSaidByTheFabric() throws IOException {
+    void reportsBlockedMassDeletionOnFabric() throws IOException {
         kubectl("delete", "nodes", "--all");
         kubectl("wait", "--for=condition=Accepted=False", "fabric/beijing", "--timeout=60s");
         assertThat(kubectl("describe", "fabric", "beijing"))
@@ -192,8 +196,8 @@ class KubernetesStatusIT {
     }
 
     @Test
-    void whatEntitiesRefuseIsSaidWhereItStands() throws IOException {
-        status.refuses(
+    void reportsEntityRejectionOnAffectedNode() throws IOException {
+        status.updateRejections(
                 List.of(
                         "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1; give it one of its own",
                         "node node1 has no registered keys yet; 'selvedge invite node1' lets its machine join"));

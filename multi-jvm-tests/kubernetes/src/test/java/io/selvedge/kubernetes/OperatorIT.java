@@ -35,32 +35,32 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the operator against a real API server with its controllers and scheduler. To simulate crashes, each operator instance is discarded after its first write, and a new instance without any state continues.
+ * Tests the operator against a real API server with its controllers and scheduler. To simulate
+ * crashes, each operator instance is discarded after its first write, and a new instance without
+ * any state continues.
  */
 @Tag("kubernetes")
 class OperatorIT {
 
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final ControlPlane kubernetes = KUBERNETES.get();
     private final KubernetesClient admin =
             new KubernetesClientBuilder()
                     .withConfig(new ApiAccess(kubernetes.kubeconfig()).config())
                     .build();
-    private final PlayedNodes nodes = new PlayedNodes(admin);
+    private final FakeNodes nodes = new FakeNodes(admin);
     private final ClusterObjects objects = new ClusterObjects();
 
-    /**
-     * The nodes that have had a running pod.
-     */
-    private final Set<String> served = new HashSet<>();
+    /** The nodes that have had a running pod. */
+    private final Set<String> startedNodes = new HashSet<>();
 
     private ApiAccess access = new ApiAccess(null);
-    private int deaths;
+    private int operatorRestarts;
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @AfterEach
     void clear() throws IOException {
@@ -76,8 +76,8 @@ class OperatorIT {
     OperatorIT() throws IOException {}
 
     @Test
-    void allComesAsItIsWantedAndOneNodeAtATime() throws Exception {
-        Deployment.apply(kubernetes);
+    void reconcilesWorkloadsOneNodeAtATime() throws Exception {
+        ChartDeployer.apply(kubernetes);
         kubernetes.kubectl(
                 "apply",
                 "-f",
@@ -91,27 +91,28 @@ class OperatorIT {
         node("edge2", "edge");
         node("edge8", "edge");
         kubernetes.kubectl("label", "node/edge8", "selvedge.io/migration=pending");
-        access = Deployment.cloudNode(kubernetes);
+        access = ChartDeployer.cloudNodeAccess(kubernetes);
         try (var source =
                 new KubernetesIntentSource(
                         access,
                         IntentKind.withoutServices(),
                         List.of(),
-                        new ClusterVersionFile(folder.resolve("version")),
+                        new ClusterVersionFile(directory.resolve("version")),
                         1,
                         objects)) {
-            source.start(nodes::hear);
-            fromNothing();
-            aBrokenImageStopsAtTheFirstNode();
-            argumentsRollTheirNodeAlone();
-            barePodsTakeOver();
-            theLoopMendsAndThenRests();
+            source.start(nodes::onIntent);
+            checkInitialInstall();
+            checkBrokenImagePausesRolloutAtFirstNode();
+            checkArgumentChangeRestartsOnlyItsNode();
+            checkSwitchBetweenDaemonSetAndBarePods();
+            checkLoopFixesDriftAndThenIdles();
         }
-        Rights.requireExactly(kubernetes, "selvedge-operator");
-        System.out.printf("FIGURE operator instances discarded after a write: %d%n", deaths);
+        RbacAssertions.assertLeastPrivilege(kubernetes, "selvedge-operator");
+        System.out.printf(
+                "FIGURE operator instances discarded after a write: %d%n", operatorRestarts);
     }
 
-    private void fromNothing() throws IOException {
+    private void checkInitialInstall() throws IOException {
         kubernetes.apply(
                 "apiVersion: fabedge.io/v1alpha1\nkind: Cluster\nmetadata: { name: tianjin }\nspec: { cidrs: [10.250.0.0/16] }");
         release("one");
@@ -126,8 +127,8 @@ class OperatorIT {
                 .isEmpty();
     }
 
-    private void aBrokenImageStopsAtTheFirstNode() throws IOException {
-        nodes.cut().addAll(Set.of("cloud2", "edge1", "edge2"));
+    private void checkBrokenImagePausesRolloutAtFirstNode() throws IOException {
+        nodes.unreachable().addAll(Set.of("cloud2", "edge1", "edge2"));
         release("broken");
         settle(() ->
                 admin.configMaps()
@@ -137,23 +138,24 @@ class OperatorIT {
                         .getData()
                         .toString()
                         .contains("4 pods wait"));
-        nodes.cut().clear();
+        nodes.unreachable().clear();
         settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
         assertThat(get("configmap/operator", "{.data.state}"))
                 .contains("cloud2", "no other until", "it starts");
-        nodes.cut().add("edge1");
+        nodes.unreachable().add("edge1");
         release("two");
         settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
-        nodes.cut().clear();
+        nodes.unreachable().clear();
         settle(() -> !images().contains("one") && images().contains("edge1"));
     }
 
-    private void argumentsRollTheirNodeAlone() throws IOException {
+    private void checkArgumentChangeRestartsOnlyItsNode() throws IOException {
         var before = pods(pod -> pod.getMetadata().getUid());
-        for (var part : List.of("", "status")) {
-            assertThatThrownBy(() -> asKubelet(part, "argument.fabedge.io/log-level"))
+        for (var subresource : List.of("", "status")) {
+            assertThatThrownBy(
+                            () -> annotateAsKubelet(subresource, "argument.fabedge.io/log-level"))
                     .hasMessageContaining("no kubelet changes");
-            asKubelet(part, "example.org/own" + part);
+            annotateAsKubelet(subresource, "example.org/own" + subresource);
         }
         kubernetes.kubectl(
                 "annotate",
@@ -169,8 +171,8 @@ class OperatorIT {
                 .contains("proxy-mode of edge2 has no effect");
     }
 
-    private void barePodsTakeOver() throws IOException {
-        want("edges: Pods");
+    private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {
+        patchWorkloads("edges: Pods");
         settle(() -> owners().endsWith("edge1=[Fabric], edge2=[Fabric]}"));
         node("edge3", "edge");
         settle(() -> owners().endsWith("edge3=[Fabric]}"));
@@ -185,27 +187,29 @@ class OperatorIT {
                 .as("edge pods reference no other API objects")
                 .contains("edge3")
                 .doesNotContain("KeyRef", "projected", "secret", "configMap");
-        want("edges: DaemonSet");
+        patchWorkloads("edges: DaemonSet");
         settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
     }
 
-    private void theLoopMendsAndThenRests() throws Exception {
-        var loop = Thread.ofVirtual().start(new Operator(objects, nodes).on(access));
+    private void checkLoopFixesDriftAndThenIdles() throws Exception {
+        var loop = Thread.ofVirtual().start(new Operator(objects, nodes).loop(access));
         try {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
-                            kubernetes.audited().stream()
+                            kubernetes.auditLog().stream()
                                     .anyMatch(line ->
                                             line.contains("/secrets?")
                                                     && line.contains("\"watch\"")));
             kubernetes.kubectl(
                     "set", "image", "daemonset/edge", "node=other", "--namespace=selvedge");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> get("daemonset/edge", "{..containers[0].image}").equals("two"));
             kubernetes.kubectl("delete", "cluster", "tianjin");
             kubernetes.apply(
-                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: obsolete," + " namespace: selvedge, labels: { app.kubernetes.io/managed-by:" + " selvedge-operator } }");
-            await().atMost(PATIENCE)
+                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: obsolete,"
+                            + " namespace: selvedge, labels: { app.kubernetes.io/managed-by:"
+                            + " selvedge-operator } }");
+            await().atMost(TIMEOUT)
                     .untilAsserted(() ->
                             assertThat(get("ippools,configmaps", "{.items[*].metadata.name}"))
                                     .doesNotContain("tianjin", "obsolete")
@@ -219,19 +223,20 @@ class OperatorIT {
     }
 
     /**
-     * Runs the operator until the condition is true and a round has nothing to write. The fake kubelets are as slow as possible: they act only when the operator is idle.
+     * Runs the operator until the condition is true and a round has nothing to write. The fake
+     * kubelets are as slow as possible: they act only when the operator is idle.
      */
-    private void settle(Callable<Boolean> so) throws IOException {
+    private void settle(Callable<Boolean> condition) throws IOException {
         try (var api = new ResourceApi(access)) {
             await().pollInSameThread()
                     .pollInterval(Duration.ofMillis(20))
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .until(
                             () -> {
-                                boolean was = so.call();
-                                boolean rests = !writeOnce(api) && !nodes.act();
-                                requireCare();
-                                return was && rests ? "settled" : images() + owners();
+                                boolean satisfied = condition.call();
+                                boolean idle = !writeOnce(api) && !nodes.step();
+                                assertSafeRollout();
+                                return satisfied && idle ? "settled" : images() + owners();
                             },
                             "settled"::equals);
         }
@@ -243,32 +248,32 @@ class OperatorIT {
         var writes =
                 facts == null
                         ? List.<ApiWrite>of()
-                        : operator.round(facts, api.list(facts.kinds())).writes();
+                        : operator.reconcile(facts, api.list(facts.kinds())).writes();
         if (!writes.isEmpty()) {
             api.write(writes.getFirst());
-            deaths++;
+            operatorRestarts++;
         }
         return !writes.isEmpty();
     }
 
-    private void requireCare() {
-        var placed = nodes.placed();
+    private void assertSafeRollout() {
+        var placed = nodes.scheduledPods();
         assertThat(placed).map(pod -> pod.getSpec().getNodeName()).doesNotHaveDuplicates();
         var running =
                 placed.stream()
-                        .filter(PlayedNodes::runs)
+                        .filter(FakeNodes::isRunning)
                         .map(pod -> pod.getSpec().getNodeName())
                         .toList();
-        served.addAll(running);
-        assertThat(served)
+        startedNodes.addAll(running);
+        assertThat(startedNodes)
                 .filteredOn(node -> !running.contains(node))
                 .as("nodes whose pod is not running")
                 .hasSizeLessThan(2)
-                .noneMatch(nodes.cut()::contains);
+                .noneMatch(nodes.unreachable()::contains);
     }
 
     private String images() {
-        return pods(PlayedNodes::image).toString();
+        return pods(FakeNodes::image).toString();
     }
 
     private String owners() {
@@ -280,14 +285,16 @@ class OperatorIT {
                 .toString();
     }
 
-    private SortedMap<String, String> pods(Function<Pod, String> what) {
+    private SortedMap<String, String> pods(Function<Pod, String> property) {
         var byNode = new TreeMap<String, String>();
-        nodes.placed().forEach(pod -> byNode.put(pod.getSpec().getNodeName(), what.apply(pod)));
+        nodes.scheduledPods()
+                .forEach(pod -> byNode.put(pod.getSpec().getNodeName(), property.apply(pod)));
         return byNode;
     }
 
     /**
-     * Releases an image in the same order as Helm: first the chart's own DaemonSet, then the Fabric.
+     * Releases an image in the same order as Helm: first the chart's own DaemonSet, then the
+     * Fabric.
      */
     private void release(String image) throws IOException {
         kubernetes.kubectl(
@@ -300,17 +307,21 @@ metadata: { annotations: { selvedge.io/agents: %1$s } }
 spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec: { containers: [{ name: node, image: %1$s }] } } }
 """
                         .formatted(image));
-        if (!served.isEmpty()) {
+        if (!startedNodes.isEmpty()) {
             var before = images();
             settle(() ->
                     get("configmap/operator", "{.data.state}")
                             .contains("another image than the chart"));
-            assertThat(images()).as("no pod is updated while the release is half applied").isEqualTo(before);
+            assertThat(images())
+                    .as("no pod is updated while the release is half applied")
+                    .isEqualTo(before);
         }
-        want("image: %s, resources: { edge: { requests: { memory: 1024Mi } } }".formatted(image));
+        patchWorkloads(
+                "image: %s, resources: { edge: { requests: { memory: 1024Mi } } }"
+                        .formatted(image));
     }
 
-    private void want(String workloads) throws IOException {
+    private void patchWorkloads(String workloads) throws IOException {
         kubernetes.kubectl(
                 "patch",
                 "fabric/beijing",
@@ -319,8 +330,9 @@ spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec:
                 "spec: { workloads: { %s } }".formatted(workloads));
     }
 
-    private String get(String what, String path) throws IOException {
-        return kubernetes.kubectl("get", what, "--namespace=selvedge", "-o", "jsonpath=" + path);
+    private String get(String resource, String path) throws IOException {
+        return kubernetes.kubectl(
+                "get", resource, "--namespace=selvedge", "-o", "jsonpath=" + path);
     }
 
     private void node(String name, String role) throws IOException {
@@ -334,16 +346,16 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
                         .formatted(name, role));
     }
 
-    private void asKubelet(String part, String annotation) throws IOException {
+    private void annotateAsKubelet(String subresource, String annotation) throws IOException {
         var node = admin.nodes().withName("edge2").get();
         node.getMetadata().getAnnotations().put(annotation, "5");
         var file =
                 Files.writeString(
-                        folder.resolve("node.json"),
+                        directory.resolve("node.json"),
                         admin.getKubernetesSerialization().asJson(node));
         kubernetes.kubectl(
                 "replace",
-                "--raw=/api/v1/nodes/edge2/" + part,
+                "--raw=/api/v1/nodes/edge2/" + subresource,
                 "--as=system:node:edge2",
                 "--as-group=system:nodes",
                 "--filename=" + file,

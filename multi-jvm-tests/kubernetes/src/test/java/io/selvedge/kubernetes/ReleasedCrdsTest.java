@@ -24,15 +24,17 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Tests that the CRDs accept every object that the CRDs of the previous release accepted. The only allowed changes are new fields and wider constraints. {@code -Dcrds.release=DIRECTORY} records the constraints of a release.
+ * Tests that the CRDs accept every object that the CRDs of the previous release accepted. The only
+ * allowed changes are new fields and wider constraints. {@code -Dcrds.release=DIRECTORY} records
+ * the constraints of a release.
  */
 class ReleasedCrdsTest {
     private static final Path RELEASED = Path.of("../../deploy/validation/released-crds.txt");
-    private static final Set<String> NO_LIMITS =
+    private static final Set<String> NON_CONSTRAINT_KEYS =
             Set.of("description", "properties", "items", "additionalProperties", "default");
 
     @Test
-    void nothingIsNarrowerThanItWas() throws IOException {
+    void noConstraintIsStricterThanInPreviousRelease() throws IOException {
         var release = System.getProperty("crds.release");
         if (release != null) {
             Files.write(
@@ -41,7 +43,7 @@ class ReleasedCrdsTest {
                             .map(each -> each.getKey() + " " + String.join(" ", each.getValue()))
                             .toList());
         }
-        var now = limits(Deployment.DEPLOY.resolve("crds"));
+        var now = limits(ChartDeployer.CHART_DIRECTORY.resolve("crds"));
         assertThat(Files.readAllLines(RELEASED))
                 .hasSizeGreaterThan(50)
                 .allSatisfy(line -> {
@@ -50,7 +52,8 @@ class ReleasedCrdsTest {
                     assertThat(now.get(words.getFirst()))
                             .as(line)
                             .allMatch(limit ->
-                                    words.stream().anyMatch(was -> isNoNarrower(limit, was)));
+                                    words.stream()
+                                            .anyMatch(released -> isNoNarrower(limit, released)));
                 });
     }
 
@@ -67,13 +70,13 @@ class ReleasedCrdsTest {
         "required=b,required=a,false",
         "maxItems=9,maxLength=8,false"
     })
-    void onlyWiderIsAllowed(String limit, String was, boolean allowed) {
-        assertThat(isNoNarrower(limit, was)).isEqualTo(allowed);
+    void allowsOnlyWiderConstraints(String limit, String released, boolean allowed) {
+        assertThat(isNoNarrower(limit, released)).isEqualTo(allowed);
     }
 
-    private static boolean isNoNarrower(String limit, String was) {
+    private static boolean isNoNarrower(String limit, String released) {
         var now = limit.split("=", 2);
-        var then = was.split("=", 2);
+        var then = released.split("=", 2);
         if (!now[0].equals(then[0])) {
             return false;
         }
@@ -84,15 +87,13 @@ class ReleasedCrdsTest {
         }
         return now[0].matches("enum|rule")
                 ? Set.of(now[1].split("\\|", -1)).containsAll(List.of(then[1].split("\\|", -1)))
-                : limit.equals(was);
+                : limit.equals(released);
     }
 
-    /**
-     * Returns the constraints of the CRDs in a directory, keyed by field path.
-     */
-    private static SortedMap<String, List<String>> limits(Path folder) throws IOException {
+    /** Returns the constraints of the CRDs in a directory, keyed by field path. */
+    private static SortedMap<String, List<String>> limits(Path directory) throws IOException {
         var limits = new TreeMap<String, List<String>>();
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (var file : files.toList()) {
                 JsonNode crd =
                         new ObjectMapper()
@@ -100,7 +101,7 @@ class ReleasedCrdsTest {
                                         new Load(LoadSettings.builder().build())
                                                 .loadFromString(Files.readString(file)));
                 for (var version : crd.at("/spec/versions")) {
-                    gather(
+                    collectLimits(
                             crd.at("/spec/names/plural").asText()
                                     + "/"
                                     + version.path("name").asText(),
@@ -113,9 +114,10 @@ class ReleasedCrdsTest {
     }
 
     /**
-     * Returns the hashes of a validation rule and of each prefix that ends before a {@code ||}. A rule that gains an alternative at its end is thus recognized as wider.
+     * Returns the hashes of a validation rule and of each prefix that ends before a {@code ||}. A
+     * rule that gains an alternative at its end is thus recognized as wider.
      */
-    private static String beginnings(String rule) {
+    private static String prefixHashes(String rule) {
         var text = rule.replaceAll("\\s", "") + "||";
         return Pattern.compile("\\|\\|")
                 .matcher(text)
@@ -124,24 +126,27 @@ class ReleasedCrdsTest {
                 .collect(Collectors.joining("|"));
     }
 
-    private static void gather(String path, JsonNode schema, Map<String, List<String>> limits) {
-        var own = new ArrayList<String>();
+    private static void collectLimits(
+            String path, JsonNode schema, Map<String, List<String>> limits) {
+        var fieldLimits = new ArrayList<String>();
         for (var each : schema.properties()) {
             var value = each.getValue();
             switch (each.getKey()) {
-                case "required" -> value.forEach(name -> own.add("required=" + name.asText()));
+                case "required" ->
+                        value.forEach(name -> fieldLimits.add("required=" + name.asText()));
                 case "x-kubernetes-validations" ->
-                        value.forEach(
-                                rule -> own.add("rule=" + beginnings(rule.path("rule").asText())));
+                        value.forEach(rule ->
+                                fieldLimits.add(
+                                        "rule=" + prefixHashes(rule.path("rule").asText())));
                 case "enum" ->
-                        own.add(
+                        fieldLimits.add(
                                 "enum="
                                         + value.valueStream()
                                                 .map(JsonNode::asText)
                                                 .collect(Collectors.joining("|")));
                 default -> {
-                    if (!NO_LIMITS.contains(each.getKey())) {
-                        own.add(
+                    if (!NON_CONSTRAINT_KEYS.contains(each.getKey())) {
+                        fieldLimits.add(
                                 each.getKey()
                                         + "="
                                         + value.toString().replace(" ", "_").replace("\"", ""));
@@ -149,13 +154,14 @@ class ReleasedCrdsTest {
                 }
             }
         }
-        limits.put(path, own);
+        limits.put(path, fieldLimits);
         schema.path("properties")
                 .properties()
-                .forEach(field -> gather(path + "." + field.getKey(), field.getValue(), limits));
-        for (var within : List.of("items", "additionalProperties")) {
-            if (schema.path(within).isObject()) {
-                gather(path + "[]", schema.path(within), limits);
+                .forEach(field ->
+                        collectLimits(path + "." + field.getKey(), field.getValue(), limits));
+        for (var childKey : List.of("items", "additionalProperties")) {
+            if (schema.path(childKey).isObject()) {
+                collectLimits(path + "[]", schema.path(childKey), limits);
             }
         }
     }

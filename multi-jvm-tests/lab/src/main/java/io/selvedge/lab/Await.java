@@ -8,25 +8,26 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 
-/**
- * Polls for a condition outside this process, for which no callback is available.
- */
+/** Polls for a condition outside this process, for which no callback is available. */
 public final class Await {
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * The largest factor by which timeouts are extended on an overloaded host. The default is 1; tests raise it with a system property.
+     * The largest factor by which timeouts are extended on an overloaded host. The default is 1;
+     * tests raise it with a system property.
      */
-    private static final int STRETCH_MAX = Integer.getInteger("selvedge.lab.stretch", 1);
+    private static final int MAX_TIMEOUT_FACTOR = Integer.getInteger("selvedge.lab.stretch", 1);
 
     private Await() {}
 
     /**
-     * Polls a condition until it is true or the timeout expires, and returns whether it became true. The timeout may be extended while the host is overloaded.
+     * Polls a condition until it is true or the timeout expires, and returns whether it became
+     * true. The timeout may be extended while the host is overloaded.
+     *
      * @throws LabException if the thread is interrupted; the interrupt flag stays set
      */
-    public static boolean until(Duration patience, BooleanSupplier condition) {
-        return until(patience, Await::crowding, condition);
+    public static boolean until(Duration timeout, BooleanSupplier condition) {
+        return until(timeout, Await::loadFactor, condition);
     }
 
     /**
@@ -39,47 +40,50 @@ public final class Await {
     }
 
     /**
-     * Polls a condition like {@link #until(Duration, BooleanSupplier)}, but never extends the timeout because of host load.
+     * Polls a condition like {@link #until(Duration, BooleanSupplier)}, but never extends the
+     * timeout because of host load.
      */
-    public static boolean within(Duration time, BooleanSupplier condition) {
-        return until(time, () -> 1, condition);
+    public static boolean within(Duration timeout, BooleanSupplier condition) {
+        return until(timeout, () -> 1, condition);
     }
 
     private static boolean until(
-            Duration patience, DoubleSupplier stretch, BooleanSupplier condition) {
-        double left = (double) patience.toNanos();
-        long counted = System.nanoTime();
+            Duration timeout, DoubleSupplier timeoutFactor, BooleanSupplier condition) {
+        double remainingNanos = (double) timeout.toNanos();
+        long lastNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (Thread.currentThread().isInterrupted()) {
                 throw new LabException("interrupted");
             }
             long now = System.nanoTime();
-            left -= (now - counted) / stretch.getAsDouble();
-            counted = now;
-            if (left < 0) {
+            remainingNanos -= (now - lastNanos) / timeoutFactor.getAsDouble();
+            lastNanos = now;
+            if (remainingNanos < 0) {
                 return false;
             }
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         return true;
     }
 
     /**
-     * Returns the one-minute load average per CPU, limited to the range from 1 to the maximum timeout factor.
+     * Returns the one-minute load average per CPU, limited to the range from 1 to the maximum
+     * timeout factor.
      */
-    private static double crowding() {
-        if (STRETCH_MAX <= 1) {
+    private static double loadFactor() {
+        if (MAX_TIMEOUT_FACTOR <= 1) {
             return 1;
         }
-        var machine = ManagementFactory.getOperatingSystemMXBean();
+        var os = ManagementFactory.getOperatingSystemMXBean();
         return Math.clamp(
-                machine.getSystemLoadAverage() / machine.getAvailableProcessors(), 1, STRETCH_MAX);
+                os.getSystemLoadAverage() / os.getAvailableProcessors(), 1, MAX_TIMEOUT_FACTOR);
     }
 
     /**
-     * Sleeps for a fixed duration. Use this method only where the elapsed time is itself part of the test.
+     * Sleeps for a fixed duration. Use this method only where the elapsed time is itself part of
+     * the test.
      */
-    public static void pass(Duration duration) {
+    public static void sleep(Duration duration) {
         within(duration, () -> false);
     }
 }

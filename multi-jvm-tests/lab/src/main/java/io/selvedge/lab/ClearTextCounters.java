@@ -13,46 +13,53 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Counts pod traffic that leaks onto the lab's underlay network unencrypted, using nftables counters. A packet is counted if it is addressed to a cluster, service or fabric CIDR outside ESP, which must never happen.
- * <p>The counters are on the WAN router, on both sides of each site gateway and on each LAN bridge. They are installed before any node starts, and each is verified with a test packet.
+ * Counts pod traffic that leaks onto the lab's underlay network unencrypted, using nftables
+ * counters. A packet is counted if it is addressed to a cluster, service or fabric CIDR outside
+ * ESP, which must never happen.
+ *
+ * <p>The counters are on the WAN router, on both sides of each site gateway and on each LAN bridge.
+ * They are installed before any node starts, and each is verified with a test packet.
  */
 public final class ClearTextCounters {
     private final LabPaths paths;
     private final LabTopology topology;
-    private final List<Cidr> guarded;
+    private final List<Cidr> protectedCidrs;
 
-    ClearTextCounters(LabPaths paths, LabTopology topology, Collection<Cidr> guarded) {
+    ClearTextCounters(LabPaths paths, LabTopology topology, Collection<Cidr> protectedCidrs) {
         this.paths = paths;
         this.topology = topology;
-        this.guarded = List.copyOf(guarded);
+        this.protectedCidrs = List.copyOf(protectedCidrs);
     }
 
-    /**
-     * Installs the counters, verifies each with a test packet, and resets them to zero.
-     */
+    /** Installs the counters, verifies each with a test packet, and resets them to zero. */
     void install() {
         routers().forEach(name -> paths.netns(name).nft(script(name)));
-        var deaf = canaries();
-        if (!deaf.isEmpty()) {
+        var unverified = sendTestPackets();
+        if (!unverified.isEmpty()) {
             throw new LabException(
-                    ("the clear-text counters %s did not count a test packet; run" + " 'nft list ruleset' in their network namespaces to inspect" + " them").formatted(deaf));
+                    ("the clear-text counters %s did not count a test packet; run"
+                                    + " 'nft list ruleset' in their network namespaces to inspect"
+                                    + " them")
+                            .formatted(unverified));
         }
-        routers().forEach(name -> paths.netns(name).must("nft", "reset", "counters"));
+        routers().forEach(name -> paths.netns(name).runOrThrow("nft", "reset", "counters"));
     }
 
     /**
-     * Returns the number of clear-text packets seen since the lab started, keyed by namespace and counter name, for example {@code box-plant-a from-lan}.
+     * Returns the number of clear-text packets seen since the lab started, keyed by namespace and
+     * counter name, for example {@code box-plant-a from-lan}.
      */
     public SortedMap<String, Long> read() {
         var all = new TreeMap<String, Long>();
         for (var name : routers()) {
-            var text = paths.netns(name).must("nft", "-j", "list", "counters");
+            var text = paths.netns(name).runOrThrow("nft", "-j", "list", "counters");
             var found = counters(text);
-            for (var counter : expected(name)) {
+            for (var counter : expectedCounters(name)) {
                 var packets = found.get(counter);
                 if (packets == null) {
                     throw new LabException(
-                            ("the clear-text counter '%s' in namespace %s is" + " missing; recreate the lab")
+                            ("the clear-text counter '%s' in namespace %s is"
+                                            + " missing; recreate the lab")
                                     .formatted(counter, name));
                 }
                 all.put(name + " " + counter, packets);
@@ -67,15 +74,16 @@ public final class ClearTextCounters {
 
     private List<String> routers() {
         var names = new ArrayList<>(List.of(LabTopology.WAN));
-        topology.sites().forEach(site -> names.add(site.box()));
+        topology.sites().forEach(site -> names.add(site.gatewayName()));
         return names;
     }
 
-    private List<String> expected(String router) {
+    private List<String> expectedCounters(String router) {
         if (topology.sites().stream()
-                .anyMatch(site -> site.box().equals(router) && site.kind() == Nat.DOUBLE)) {
+                .anyMatch(site ->
+                        site.gatewayName().equals(router) && site.natType() == NatType.DOUBLE)) {
             return List.of("frames", "from-lan"); // The outer NAT drops test packets from the WAN,
-                                                  // so from-wan cannot be verified.
+            // so from-wan cannot be verified.
         }
         return router.equals(LabTopology.WAN)
                 ? List.of("router")
@@ -97,7 +105,7 @@ public final class ClearTextCounters {
         var text = new StringBuilder("\tchain seen {\n\t\ttype filter hook ");
         text.append("prerouting priority -450; policy accept;\n");
         for (int i = 0; i < matchesAndCounters.length; i += 2) {
-            for (var cidr : guarded) {
+            for (var cidr : protectedCidrs) {
                 text.append(
                         "\t\t%s%s daddr %s counter name \"%s\"\n"
                                 .formatted(
@@ -111,10 +119,12 @@ public final class ClearTextCounters {
     }
 
     /**
-     * Sends test packets to each protected IPv4 prefix, from each LAN and from the WAN router through each site gateway. Returns the names of the counters that missed some of these packets.
+     * Sends test packets to each protected IPv4 prefix, from each LAN and from the WAN router
+     * through each site gateway. Returns the names of the counters that missed some of these
+     * packets.
      */
-    private List<String> canaries() {
-        var v4 = guarded.stream().filter(cidr -> !cidr.isV6()).toList();
+    private List<String> sendTestPackets() {
+        var v4 = protectedCidrs.stream().filter(cidr -> !cidr.isV6()).toList();
         var pings = new ArrayList<List<String>>();
         var routes = new ArrayList<String>();
         var wan = paths.netns(LabTopology.WAN);
@@ -123,7 +133,7 @@ public final class ClearTextCounters {
             for (var cidr : v4) {
                 var target = cidr.address(9L + topology.sites().indexOf(site));
                 pings.add(node.command(ping(target.toString())));
-                routes.add("%s via %s".formatted(target, topology.boxSide(site)));
+                routes.add("%s via %s".formatted(target, topology.gatewayWanAddress(site)));
                 pings.add(wan.command(ping(target.toString())));
             }
         }
@@ -157,8 +167,8 @@ public final class ClearTextCounters {
                     }
                 }
             }
-        } catch (IOException wrong) {
-            throw new LabException("failed to parse the JSON output of nft: " + wrong.getMessage(), wrong);
+        } catch (IOException e) {
+            throw new LabException("failed to parse the JSON output of nft: " + e.getMessage(), e);
         }
         return packets;
     }

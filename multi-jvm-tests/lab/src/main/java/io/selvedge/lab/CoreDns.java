@@ -2,27 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 
 /**
- * A real CoreDNS process that serves the Services of the lab's API server, configured the way FabEdge's agent configures it.
+ * A real CoreDNS process that serves the Services of the lab's API server, configured the way
+ * FabEdge's agent configures it.
  */
 public record CoreDns(Process process) implements AutoCloseable {
     public static final int PORT = 5301;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * Starts CoreDNS on a node and waits until it has loaded the cluster's Services. CoreDNS listens on the same address as the node's own DNS server, on {@link #PORT}.
+     * Starts CoreDNS on a node and waits until it has loaded the cluster's Services. CoreDNS
+     * listens on the same address as the node's own DNS server, on {@link #PORT}.
      */
-    public static CoreDns start(Lab lab, String node, KubernetesPrograms programs, String upstream)
+    public static CoreDns start(Lab lab, String node, KubernetesBinaries programs, String upstream)
             throws IOException {
-        var folder = lab.files().resolve("kubernetes");
+        var directory = lab.files().resolve("kubernetes");
         var corefile =
                 Files.writeString(
-                        folder.resolve("Corefile"),
+                        directory.resolve("Corefile"),
 """
 .:%d {
   bind 169.254.25.10
@@ -42,14 +44,14 @@ public record CoreDns(Process process) implements AutoCloseable {
 """
                                 .formatted(PORT, lab.kubeconfig(), upstream));
         var netns = lab.netns(node);
-        var log = folder.resolve("coredns.log");
+        var log = directory.resolve("coredns.log");
         var started =
                 new CoreDns(
                         netns.start(log, programs.path("coredns"), "-conf", corefile.toString()));
         if (!Await.until(
-                PATIENCE,
+                START_TIMEOUT,
                 () ->
-                        Dig.from(
+                        DigResult.query(
                                         netns,
                                         "@169.254.25.10",
                                         "-p",
@@ -59,7 +61,8 @@ public record CoreDns(Process process) implements AutoCloseable {
                                 .status()
                                 .equals("NXDOMAIN"))) {
             started.close();
-            throw new LabException("CoreDNS did not become ready; its log:\n" + Files.readString(log));
+            throw new LabException(
+                    "CoreDNS did not become ready; its log:\n" + Files.readString(log));
         }
         return started;
     }

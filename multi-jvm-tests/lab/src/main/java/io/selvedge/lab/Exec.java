@@ -9,17 +9,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs operating system commands and waits for them to exit. Thread-safe. If the calling thread is interrupted, the command and its descendants are killed and a {@link LabException} is thrown.
+ * Runs operating system commands and waits for them to exit. Thread-safe. If the calling thread is
+ * interrupted, the command and its descendants are killed and a {@link LabException} is thrown.
  */
 public final class Exec {
-    /**
-     * The exit code, standard output and standard error of a command.
-     */
+    /** The exit code, standard output and standard error of a command. */
     public record Result(int code, String out, String err) {}
 
     private Exec() {}
 
-/**
+    /**
      * Runs a command with the given standard input and returns its result, whatever the exit code.
      */
     public static Result run(List<String> command, String stdin) {
@@ -33,8 +32,12 @@ public final class Exec {
                     missing);
         }
         try {
-            var out = CompletableFuture.supplyAsync(() -> text(process.getInputStream()), VIRTUAL);
-            var err = CompletableFuture.supplyAsync(() -> text(process.getErrorStream()), VIRTUAL);
+            var out =
+                    CompletableFuture.supplyAsync(
+                            () -> readText(process.getInputStream()), VIRTUAL_THREADS);
+            var err =
+                    CompletableFuture.supplyAsync(
+                            () -> readText(process.getErrorStream()), VIRTUAL_THREADS);
             try (var in = process.getOutputStream()) {
                 in.write(stdin.getBytes(StandardCharsets.UTF_8));
             } catch (IOException endedEarly) {
@@ -52,9 +55,10 @@ public final class Exec {
 
     /**
      * Runs a command and returns its standard output.
+     *
      * @throws LabException if the exit code is not 0; the message includes the command's output
      */
-    public static String must(List<String> command, String stdin) {
+    public static String runOrThrow(List<String> command, String stdin) {
         var result = run(command, stdin);
         if (result.code() != 0) {
             throw new LabException(
@@ -67,14 +71,14 @@ public final class Exec {
         return result.out();
     }
 
-    static String must(String... command) {
-        return must(List.of(command), "");
+    static String runOrThrow(String... command) {
+        return runOrThrow(List.of(command), "");
     }
 
-    private static final java.util.concurrent.Executor VIRTUAL =
+    private static final java.util.concurrent.Executor VIRTUAL_THREADS =
             task -> Thread.ofVirtual().start(task);
 
-    private static String text(InputStream stream) {
+    private static String readText(InputStream stream) {
         try {
             return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException closed) {

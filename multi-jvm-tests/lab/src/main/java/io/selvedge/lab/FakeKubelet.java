@@ -4,7 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.lab.kubernetes.ClusterFolder;
+import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,8 +16,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, it runs the node as a process from the current build, regardless of the pod's image.
- * <p>It connects to the API server with the Node's identity and over the lab's network, so network cuts affect it too. An agent joins the fabric with a service account token bound to its pod.
+ * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, it runs the
+ * node as a process from the current build, regardless of the pod's image.
+ *
+ * <p>It connects to the API server with the Node's identity and over the lab's network, so network
+ * cuts affect it too. An agent joins the fabric with a service account token bound to its pod.
  */
 final class FakeKubelet {
     private static final String READY =
@@ -27,8 +30,8 @@ final class FakeKubelet {
     private final Lab lab;
     private final String node;
     private final List<String> kubectl;
-    private String running = "";
-    private String told = "";
+    private String runningPod = "";
+    private String reportedStatus = "";
 
     private record Pod(
             String name,
@@ -36,7 +39,7 @@ final class FakeKubelet {
             String audience,
             String invitation,
             List<String> arguments) {
-        static final String LINE =
+        static final String JSONPATH =
                 "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}{'\\n'}";
 
         static Pod of(String line) {
@@ -54,7 +57,8 @@ final class FakeKubelet {
         this.paths = paths;
         this.lab = Lab.open(paths);
         this.node = node;
-        var kubeconfig = new ClusterFolder(paths.kubernetes(), 0).kubeconfig("system:node:" + node);
+        var kubeconfig =
+                new ControlPlaneFiles(paths.kubernetes(), 0).kubeconfig("system:node:" + node);
         this.kubectl =
                 paths.netns(node)
                         .enter(
@@ -66,7 +70,8 @@ final class FakeKubelet {
     }
 
     /**
-     * Starts one process that emulates the kubelets of all hosts. The process exits when the lab is removed.
+     * Starts one process that emulates the kubelets of all hosts. The process exits when the lab is
+     * removed.
      */
     static void start(LabPaths paths, Lab lab) throws IOException {
         // Unlike a real kubelet, kubectl reads an object before patching it, so it needs read
@@ -85,7 +90,9 @@ final class FakeKubelet {
                 "--group=system:nodes");
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(
-                Jvm.of(FakeKubelet.class.getName(), List.of(paths.base().toString(), paths.lab())));
+                JvmCommand.of(
+                        FakeKubelet.class.getName(),
+                        List.of(paths.base().toString(), paths.lab())));
         new ProcessBuilder(paths.netns(LabTopology.WAN).enter(command))
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(paths.kubernetes().resolve("kubelets.log").toFile())
@@ -104,19 +111,20 @@ final class FakeKubelet {
     private void run() {
         while (Files.exists(paths.fabric())) {
             try {
-                if (told.isEmpty()) {
-                    must("patch", "node", node, "--subresource=status", "-p", READY);
+                if (reportedStatus.isEmpty()) {
+                    runKubectl("patch", "node", node, "--subresource=status", "-p", READY);
                 }
                 watch();
             } catch (IOException | LabException failed) {
                 System.err.println(node + ": " + failed.getMessage());
             }
-            Await.pass(Duration.ofSeconds(1));
+            Await.sleep(Duration.ofSeconds(1));
         }
     }
 
     /**
-     * Watches the node's pods until the request times out. The timeout is needed because a watch does not detect a network cut.
+     * Watches the node's pods until the request times out. The timeout is needed because a watch
+     * does not detect a network cut.
      */
     private void watch() throws IOException {
         var watch =
@@ -127,29 +135,30 @@ final class FakeKubelet {
                                         "--watch",
                                         "--field-selector=spec.nodeName=" + node,
                                         "-o",
-                                        "jsonpath=" + Pod.LINE))
+                                        "jsonpath=" + Pod.JSONPATH))
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();
         try (var lines = watch.inputReader(StandardCharsets.UTF_8)) {
             for (var line = lines.readLine(); line != null; line = lines.readLine()) {
-                keep(Pod.of(line));
+                reconcile(Pod.of(line));
             }
         } finally {
             watch.destroyForcibly();
         }
     }
 
-    private void keep(Pod pod) throws IOException {
+    private void reconcile(Pod pod) throws IOException {
         if (pod.deleted()) {
-            if (pod.name().equals(running)) {
+            if (pod.name().equals(runningPod)) {
                 stop();
             }
-            must("delete", "pod", pod.name(), "--force", "--ignore-not-found", "--wait=false");
+            runKubectl(
+                    "delete", "pod", pod.name(), "--force", "--ignore-not-found", "--wait=false");
             return;
         }
-        if (!pod.name().equals(running)) {
+        if (!pod.name().equals(runningPod)) {
             stop();
-            if (Files.notExists(paths.enrolment(node))) {
+            if (Files.notExists(paths.enrollment(node))) {
                 join(pod);
             }
             Files.write(
@@ -159,38 +168,38 @@ final class FakeKubelet {
                             .map(each -> "-D" + each.substring(node.length() + 1))
                             .toList());
             lab.process(node).start();
-            running = pod.name();
+            runningPod = pod.name();
         }
         var status = lab.status(node);
-        boolean ready = status != null && status.isWell();
-        if (!told.equals(running + ready)) {
-            must(
+        boolean ready = status != null && status.isHealthy();
+        if (!reportedStatus.equals(runningPod + ready)) {
+            runKubectl(
                     "patch",
                     "pod",
-                    running,
+                    runningPod,
                     "--subresource=status",
                     "-p",
                     "status: { phase: Running, conditions: [{ type: Ready, status: '%s' }], containerStatuses: [{ name: node, ready: %s, state: { running: {} } }] }"
                             .formatted(ready ? "True" : "False", ready));
-            told = running + ready;
+            reportedStatus = runningPod + ready;
         }
     }
 
     private void stop() {
-        running = "";
+        runningPod = "";
         if (lab.process(node).pid().isPresent()) {
             lab.process(node).kill();
         }
     }
 
     private void join(Pod pod) throws IOException {
-        var join = new ArrayList<>(List.of("join", "-", "--folder=" + paths.enrolment(node)));
-        String typed;
+        var join = new ArrayList<>(List.of("join", "-", "--folder=" + paths.enrollment(node)));
+        String joinInput;
         if (pod.invitation().isEmpty()) {
             var token = paths.node(node).resolve("token");
             AtomicFile.writeSecret(
                     token,
-                    must(
+                    runKubectl(
                             "create",
                             "token",
                             "agent",
@@ -198,26 +207,27 @@ final class FakeKubelet {
                             "--bound-object-kind=Pod",
                             "--bound-object-name=" + pod.name(),
                             "--bound-object-uid="
-                                    + must(
+                                    + runKubectl(
                                             "get",
                                             "pod",
                                             pod.name(),
                                             "--template={{.metadata.uid}}")));
             join.add("--token-file=" + token);
-            typed = must("get", "configmap", "entrance", "--template={{.data.entrance}}");
+            joinInput = runKubectl("get", "configmap", "entrance", "--template={{.data.entrance}}");
         } else {
-            typed =
-                    must(
+            joinInput =
+                    runKubectl(
                             "get",
                             "secret",
                             pod.invitation(),
                             "--template={{.data.invitation | base64decode}}");
         }
-        Exec.must(paths.netns(node).enter(Jvm.of(NodeMain.class.getName(), join)), typed);
+        Exec.runOrThrow(
+                paths.netns(node).enter(JvmCommand.of(NodeMain.class.getName(), join)), joinInput);
     }
 
-    private String must(String... arguments) {
-        return Exec.must(kubectl(arguments), "");
+    private String runKubectl(String... arguments) {
+        return Exec.runOrThrow(kubectl(arguments), "");
     }
 
     private List<String> kubectl(String... arguments) {

@@ -9,14 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Joins a new lab host to the fabric with the regular invitation procedure. It runs {@code selvedge invite} on the cloud node and passes the printed invitation to {@code selvedge join} on the host, which generates its own keys.
+ * Joins a new lab host to the fabric with the regular invitation procedure. It runs {@code selvedge
+ * invite} on the cloud node and passes the printed invitation to {@code selvedge join} on the host,
+ * which generates its own keys.
  */
 record JoiningHost(LabPaths paths, String authority, String name) {
     private static final String MAIN = "io.selvedge.cli.Selvedge";
-    private static final String TYPED = "selvedge join ";
+    private static final String JOIN_PREFIX = "selvedge join ";
 
     /**
-     * Invites and joins the host, and returns the first line of the output of {@code selvedge join}.
+     * Invites and joins the host, and returns the first line of the output of {@code selvedge
+     * join}.
      */
     String join() {
         var settings = paths.config(authority).toString();
@@ -24,11 +27,11 @@ record JoiningHost(LabPaths paths, String authority, String name) {
                 selvedge(paths.netns(authority), List.of("invite", name, "--config", settings));
         try {
             var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
-            try (var said = invite.inputReader(StandardCharsets.UTF_8)) {
-                var joined = typed(invitation(said));
+            try (var output = invite.inputReader(StandardCharsets.UTF_8)) {
+                var joined = runJoin(invitation(output));
                 // Wait until the invite command reports that the node has joined. The command would
                 // keep running for other nodes, so it is stopped below.
-                var _ = said.lines().anyMatch(line -> line.startsWith(name + " joined"));
+                var _ = output.lines().anyMatch(line -> line.startsWith(name + " joined"));
                 return joined;
             } finally {
                 invite.destroy();
@@ -39,19 +42,21 @@ record JoiningHost(LabPaths paths, String authority, String name) {
     }
 
     private String invitation(BufferedReader invite) throws IOException {
-        var said = new ArrayList<String>();
+        var output = new ArrayList<String>();
         for (var line = invite.readLine(); line != null; line = invite.readLine()) {
-            if (line.strip().startsWith(TYPED)) {
-                return line.strip().substring(TYPED.length());
+            if (line.strip().startsWith(JOIN_PREFIX)) {
+                return line.strip().substring(JOIN_PREFIX.length());
             }
-            said.add(line);
+            output.add(line);
         }
-        throw new LabException("'selvedge invite' printed no invitation for %s: %s".formatted(name, String.join("\n", said)));
+        throw new LabException(
+                "'selvedge invite' printed no invitation for %s: %s"
+                        .formatted(name, String.join("\n", output)));
     }
 
-    private String typed(String invitation) {
-        var folder = paths.enrolment(name).toString();
-        var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", folder));
+    private String runJoin(String invitation) {
+        var directory = paths.enrollment(name).toString();
+        var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", directory));
         var joined = Exec.run(command, invitation);
         if (joined.code() != 0) {
             throw new LabException(
@@ -61,9 +66,10 @@ record JoiningHost(LabPaths paths, String authority, String name) {
     }
 
     /**
-     * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the same way as the launcher script.
+     * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the
+     * same way as the launcher script.
      */
-    private static List<String> selvedge(Netns where, List<String> arguments) {
-        return where.enter(Jvm.of(MAIN, arguments));
+    private static List<String> selvedge(Netns netns, List<String> arguments) {
+        return netns.enter(JvmCommand.of(MAIN, arguments));
     }
 }

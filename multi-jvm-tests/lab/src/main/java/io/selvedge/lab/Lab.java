@@ -22,16 +22,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running lab, which is a complete fabric in network namespaces on one host. It provides access to the nodes and pods, and can cut network links and kill node JVMs. All state is stored in files and in the kernel, so any process can open the lab. Not thread-safe.
+ * A running lab, which is a complete fabric in network namespaces on one host. It provides access
+ * to the nodes and pods, and can cut network links and kill node JVMs. All state is stored in files
+ * and in the kernel, so any process can open the lab. Not thread-safe.
  */
 public final class Lab {
-    private static final Duration BUSY = Duration.ofSeconds(20);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(20);
 
     private final LabPaths paths;
     private final LabTopology topology;
-    private final Fabric fabric;
+    private final LabFabric fabric;
 
-    Lab(LabPaths paths, LabTopology topology, Fabric fabric) {
+    Lab(LabPaths paths, LabTopology topology, LabFabric fabric) {
         this.paths = paths;
         this.topology = topology;
         this.fabric = fabric;
@@ -39,16 +41,17 @@ public final class Lab {
 
     static Lab open(LabPaths paths) {
         var fabric = fabric(paths);
-        return new Lab(paths, Manifests.read(paths.labDocument()).topology(), fabric);
+        return new Lab(paths, LabManifests.read(paths.labDocument()).topology(), fabric);
     }
 
     /**
      * Reads the fabric description of a running lab.
+     *
      * @throws LabException if the lab is not running; the message lists the labs that are
      */
-    static Fabric fabric(LabPaths paths) {
+    static LabFabric fabric(LabPaths paths) {
         if (!Files.exists(paths.fabric())) {
-            var others = paths.others();
+            var others = paths.otherLabs();
             throw new LabException(
                     ExitCode.NOT_FOUND,
                     "lab '%s' is not running; %s"
@@ -56,19 +59,18 @@ public final class Lab {
                                     paths.lab(),
                                     others.isEmpty()
                                             ? "start one with 'selvedge lab up -f examples/demo'"
-                                            : "use --lab to select a running lab: " + String.join(", ", others)));
+                                            : "use --lab to select a running lab: "
+                                                    + String.join(", ", others)));
         }
-        return Fabric.read(paths.fabric());
+        return LabFabric.read(paths.fabric());
     }
 
     public String name() {
         return paths.lab();
     }
 
-    /**
-     * Reopens the lab to pick up hosts that were added or removed since it was opened.
-     */
-    public Lab anew() {
+    /** Reopens the lab to pick up hosts that were added or removed since it was opened. */
+    public Lab reload() {
         return open(paths);
     }
 
@@ -87,49 +89,53 @@ public final class Lab {
         return topology;
     }
 
-    public Fabric fabric() {
+    public LabFabric fabric() {
         return fabric;
     }
 
     /**
-     * Returns the address at the given offset in the fabric's first service CIDR, or null if there is no service CIDR.
+     * Returns the address at the given offset in the fabric's first service CIDR, or null if there
+     * is no service CIDR.
      */
     public @Nullable String serviceAddress(int number) {
-        return FolderEnroller.intent(paths).fabric().serviceCidrs().stream()
+        return OfflineLabEnroller.intent(paths).fabric().serviceCidrs().stream()
                 .findFirst()
                 .map(range -> range.address(number).toString())
                 .orElse(null);
     }
 
-    /**
-     * Returns the manifest directory that the authority watches.
-     */
-    public Path intentFolder() {
+    /** Returns the manifest directory that the authority watches. */
+    public Path intentDirectory() {
         return paths.intent();
     }
 
     public ClearTextCounters counters() {
-        return new ClearTextCounters(paths, topology, fabric.guarded());
+        return new ClearTextCounters(paths, topology, fabric.protectedCidrs());
     }
 
     /**
-     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site gateway ({@code box-SITE}).
+     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site
+     * gateway ({@code box-SITE}).
      */
     public Netns netns(String name) {
         boolean known =
                 topology.hasNode(name)
                         || topology.hasPod(name)
                         || name.equals(LabTopology.WAN)
-                        || topology.sites().stream().anyMatch(site -> site.box().equals(name));
+                        || topology.sites().stream()
+                                .anyMatch(site -> site.gatewayName().equals(name));
         if (!known) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    ("'%s' not found in this lab; nodes: %s, pods: %s, WAN router:" + " wan, site gateways: %s")
+                    ("'%s' not found in this lab; nodes: %s, pods: %s, WAN router:"
+                                    + " wan, site gateways: %s")
                             .formatted(
                                     name,
                                     topology.nodeNames(),
                                     topology.pods().stream().map(LabTopology.Pod::name).toList(),
-                                    topology.sites().stream().map(LabTopology.Site::box).toList()));
+                                    topology.sites().stream()
+                                            .map(LabTopology.Site::gatewayName)
+                                            .toList()));
         }
         return paths.netns(name);
     }
@@ -139,24 +145,26 @@ public final class Lab {
         var name = node.name();
         var namespaces = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
         topology.podsOf(name).forEach(pod -> namespaces.add(paths.netns(pod.name())));
-        new LabNetwork(paths, topology).unplug(node);
-        LabNetwork.end(namespaces);
+        new LabNetwork(paths, topology).detach(node);
+        LabNetwork.destroy(namespaces);
     }
 
     public String podAddress(String pod) {
-        var address = new Pods(paths).address(pod);
+        var address = new LabPods(paths).address(pod);
         if (address.isEmpty()) {
             throw new LabException(
-                    "pod %s has no IP address; check the node log %s".formatted(pod, paths.log(podNode(pod))));
+                    "pod %s has no IP address; check the node log %s"
+                            .formatted(pod, paths.log(podNode(pod))));
         }
         return address;
     }
 
     /**
-     * Returns the IP address of each pod, keyed by pod name. The value is empty for a pod without an address.
+     * Returns the IP address of each pod, keyed by pod name. The value is empty for a pod without
+     * an address.
      */
     SortedMap<String, String> podAddresses() {
-        var pods = new Pods(paths);
+        var pods = new LabPods(paths);
         var addresses = new TreeMap<String, String>();
         topology.pods().forEach(pod -> addresses.put(pod.name(), pods.address(pod.name())));
         return addresses;
@@ -170,30 +178,27 @@ public final class Lab {
                 .orElseThrow();
     }
 
-    /**
-     * Returns the fault injector that restarts the lab's pods and reboots its hosts.
-     */
-    public PodFaults mishaps() {
-        return new PodFaults(paths, this);
+    /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
+    public LabFaultInjector faultInjector() {
+        return new LabFaultInjector(paths, this);
     }
 
     /**
-     * Returns the status of each node, keyed by node name. The value is null for a node that does not respond.
+     * Returns the status of each node, keyed by node name. The value is null for a node that does
+     * not respond.
      */
-    public Map<String, @Nullable NodeAnswer> statuses() {
-        var all = new LinkedHashMap<String, @Nullable NodeAnswer>();
+    public Map<String, @Nullable NodeStatusReply> statuses() {
+        var all = new LinkedHashMap<String, @Nullable NodeStatusReply>();
         for (var node : topology.nodes()) {
             all.put(node.name(), status(node.name()));
         }
         return all;
     }
 
-/**
-     * Returns the status of a node, or null if the node does not respond.
-     */
-    public @Nullable NodeAnswer status(String node) {
+    /** Returns the status of a node, or null if the node does not respond. */
+    public @Nullable NodeStatusReply status(String node) {
         try {
-            return new NodeControl(paths.socket(node)).status();
+            return new NodeStatusClient(paths.socket(node)).status();
         } catch (IOException down) {
             return null;
         }
@@ -201,48 +206,51 @@ public final class Lab {
 
     /**
      * Waits until a starting or busy node responds, and returns its status.
+     *
      * @throws LabException on timeout; the message includes the last lines of the node's log
      */
-    NodeAnswer awaitAnswer(String node, Duration patience) {
-        var answer = new AtomicReference<@Nullable NodeAnswer>();
-        Await.until(patience, () -> answer.updateAndGet(_ -> status(node)) != null);
-        var status = answer.get();
+    NodeStatusReply awaitStatus(String node, Duration timeout) {
+        var latest = new AtomicReference<@Nullable NodeStatusReply>();
+        Await.until(timeout, () -> latest.updateAndGet(_ -> status(node)) != null);
+        var status = latest.get();
         if (status == null) {
             throw new LabException(
                     "%s did not respond within %d s; last log lines:%n%s"
                             .formatted(
                                     node,
-                                    patience.toSeconds(),
+                                    timeout.toSeconds(),
                                     String.join("\n", process(node).logTail(12))));
         }
         return status;
     }
 
     /**
-     * Returns the status of a running node, waiting up to 20 seconds because the host may be overloaded.
+     * Returns the status of a running node, waiting up to 20 seconds because the host may be
+     * overloaded.
      */
-    public NodeAnswer answer(String node) {
-        return awaitAnswer(node, BUSY);
+    public NodeStatusReply requireStatus(String node) {
+        return awaitStatus(node, STATUS_TIMEOUT);
     }
 
     public NodeProcess process(String node) {
-        return new NodeProcess(paths, machine(node).name());
+        return new NodeProcess(paths, host(node).name());
     }
 
-    LabTopology.Node machine(String name) {
+    LabTopology.Node host(String name) {
         if (!topology.hasNode(name)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "node '%s' not found; available nodes: %s".formatted(name, topology.nodeNames()));
+                    "node '%s' not found; available nodes: %s"
+                            .formatted(name, topology.nodeNames()));
         }
         return topology.node(name);
     }
 
-    public SortedSet<Cut> cuts() {
+    public SortedSet<NetworkCut> cuts() {
         try {
-            var cuts = new TreeSet<Cut>();
+            var cuts = new TreeSet<NetworkCut>();
             if (Files.exists(paths.cuts())) {
-                Files.readAllLines(paths.cuts()).forEach(line -> cuts.add(Cut.parse(line)));
+                Files.readAllLines(paths.cuts()).forEach(line -> cuts.add(NetworkCut.parse(line)));
             }
             return cuts;
         } catch (IOException unreadable) {
@@ -250,25 +258,25 @@ public final class Lab {
         }
     }
 
-/**
-     * Adds a network cut, which stays in effect until it is healed.
-     */
-    public void cut(Cut cut) {
-        CutPlan.check(topology, cut);
+    /** Adds a network cut, which stays in effect until it is healed. */
+    public void cut(NetworkCut cut) {
+        CutRuleset.check(topology, cut);
         var cuts = new TreeSet<>(cuts());
         cuts.add(cut);
         apply(cuts);
     }
 
-/**
+    /**
      * Removes a network cut.
+     *
      * @throws LabException if the cut is not active
      */
-    public void heal(Cut cut) {
+    public void heal(NetworkCut cut) {
         var cuts = new TreeSet<>(cuts());
         if (!cuts.remove(cut)) {
             throw new LabException(
-                    ExitCode.NOT_FOUND, "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
+                    ExitCode.NOT_FOUND,
+                    "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
         }
         apply(cuts);
     }
@@ -278,92 +286,96 @@ public final class Lab {
     }
 
     /**
-     * Saves the set of network cuts and then applies it. If the process crashes in between, the next cut or heal applies the saved set.
+     * Saves the set of network cuts and then applies it. If the process crashes in between, the
+     * next cut or heal applies the saved set.
      */
-    private void apply(SortedSet<Cut> cuts) {
+    private void apply(SortedSet<NetworkCut> cuts) {
         try {
-            Files.write(paths.cuts(), cuts.stream().map(Cut::toString).toList());
-        } catch (IOException full) {
-            throw new LabException("failed to write " + paths.cuts(), full);
+            Files.write(paths.cuts(), cuts.stream().map(NetworkCut::toString).toList());
+        } catch (IOException e) {
+            throw new LabException("failed to write " + paths.cuts(), e);
         }
-        new LabNetwork(paths, topology).cut(List.copyOf(cuts));
+        new LabNetwork(paths, topology).applyCuts(List.copyOf(cuts));
     }
 
     /**
-     * Returns the nodes that are not healthy, each with the reason. A node is healthy if its pods reach all allowed peers and its records are in sync.
+     * Returns the nodes that are not healthy, each with the reason. A node is healthy if its pods
+     * reach all allowed peers and its records are in sync.
      */
-    public Map<String, String> notCarrying() {
-        var why = new TreeMap<String, String>();
+    public Map<String, String> unhealthyNodes() {
+        var reasons = new TreeMap<String, String>();
         for (var node : topology.nodes()) {
             var status = status(node.name());
             if (status == null) {
-                var runs = process(node.name()).pid().isPresent();
-                why.put(node.name(), runs ? "does not answer yet" : "has no running JVM");
-            } else if (!status.isWell()) {
-                var open = new ArrayList<String>();
+                var running = process(node.name()).pid().isPresent();
+                reasons.put(node.name(), running ? "does not answer yet" : "has no running JVM");
+            } else if (!status.isHealthy()) {
+                var unhealthy = new ArrayList<String>();
                 for (var tunnel : status.tunnels()) {
                     if (!tunnel.health().equals("healthy")) {
-                        open.add(
+                        unhealthy.add(
                                 "%s %s %s"
                                         .formatted(tunnel.peer(), tunnel.health(), tunnel.fault()));
                     }
                 }
-                why.put(
+                reasons.put(
                         node.name(),
                         "reports health '%s'; unhealthy tunnels: %s; faults: %s; records %s"
                                 .formatted(
                                         status.health(),
-                                        open,
+                                        unhealthy,
                                         status.faults(),
                                         status.inSync() ? "in sync" : "not in sync yet"));
             }
         }
-        return why;
+        return reasons;
+    }
+
+    /** Waits until all nodes are healthy, and returns false if the timeout expires first. */
+    public boolean awaitHealthy(Duration timeout) {
+        return Await.until(timeout, () -> unhealthyNodes().isEmpty());
     }
 
     /**
-     * Waits until all nodes are healthy, and returns false if the timeout expires first.
-     */
-    public boolean awaitCarrying(Duration patience) {
-        return Await.until(patience, () -> notCarrying().isEmpty());
-    }
-
-    /**
-     * Copies manifests into the directory that the authority watches. Does not check whether the authority accepts them.
+     * Copies manifests into the directory that the authority watches. Does not check whether the
+     * authority accepts them.
      */
     public void applyManifests(Path path) {
-        machinesFor(path).copyInto(paths.intent(), List.of());
+        checkManifests(path).copyInto(paths.intent(), List.of());
     }
 
     /**
-     * Reads manifests and checks that they fit this lab: they must not contain a Lab document, and every Node must have a lab host.
+     * Reads manifests and checks that they fit this lab: they must not contain a Lab document, and
+     * every Node must have a lab host.
      */
-    Manifests machinesFor(Path path) {
-        var manifests = Manifests.read(path);
+    LabManifests checkManifests(Path path) {
+        var manifests = LabManifests.read(path);
         if (!manifests.names("Lab").isEmpty()) {
             throw new LabException(
-                    "the manifests contain a Lab document, but the sites and pods" + " of a running lab cannot be changed; run 'selvedge lab down'" + " and then 'selvedge lab up'");
+                    "the manifests contain a Lab document, but the sites and pods"
+                            + " of a running lab cannot be changed; run 'selvedge lab down'"
+                            + " and then 'selvedge lab up'");
         }
         for (var node : manifests.names("Node")) {
             if (!topology.hasNode(node)) {
                 throw new LabException(
                         ExitCode.NOT_FOUND,
-                        ("node '%s' has no host in this lab; create one with" + " 'selvedge lab add %s --site SITE'")
+                        ("node '%s' has no host in this lab; create one with"
+                                        + " 'selvedge lab add %s --site SITE'")
                                 .formatted(node, node));
             }
         }
         return manifests;
     }
 
-    /**
-     * Returns the location from which the lab's authority reads its manifests.
-     */
+    /** Returns the location from which the lab's authority reads its manifests. */
     ManifestLocation manifests() {
         return ManifestLocation.of(paths.config(fabric.authority()));
     }
 
     /**
-     * Returns the command line that runs kubectl against the lab's API server as cluster administrator.
+     * Returns the command line that runs kubectl against the lab's API server as cluster
+     * administrator.
      */
     public List<String> kubectl(List<String> arguments) {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
@@ -373,27 +385,29 @@ public final class Lab {
      * Runs kubectl against the lab's API server and returns its output. Throws if kubectl fails.
      */
     public String runKubectl(String... arguments) {
-        return Exec.must(kubectl(List.of(arguments)), "");
+        return Exec.runOrThrow(kubectl(List.of(arguments)), "");
     }
 
     /**
-     * Returns the command line that runs a bash command in the working directory of {@link ChartInstall}, with the lab's kubectl, helm and selvedge on the path.
+     * Returns the command line that runs a bash command in the working directory of {@link
+     * HelmInstaller}, with the lab's kubectl, helm and selvedge on the path.
      */
-    public List<String> workstation(String line) {
-        return new ChartInstall(paths, this).shell(line);
+    public List<String> shellCommand(String line) {
+        return new HelmInstaller(paths, this).shellCommand(line);
     }
 
     /**
-     * Writes an administrator kubeconfig that reaches the lab's API server from any lab host, and returns its path.
+     * Writes an administrator kubeconfig that reaches the lab's API server from any lab host, and
+     * returns its path.
      */
     public Path kubeconfig() throws IOException {
-        var own = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
+        var adminConfig = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
         return Files.writeString(
                 paths.kubernetes().resolve("afar.kubeconfig"),
-                own.replace(
+                adminConfig.replace(
                         "server: \"https://127.0.0.1",
                         "tls-server-name: localhost, server: \"https://"
-                                + machine(fabric.authority()).address()));
+                                + host(fabric.authority()).address()));
     }
 
     public boolean hasKubernetes() {
@@ -401,14 +415,15 @@ public final class Lab {
     }
 
     /**
-     * Makes the source of the intent unavailable, by killing the API server or by moving the manifest directory away.
+     * Makes the source of the intent unavailable, by killing the API server or by moving the
+     * manifest directory away.
      */
-    public void loseIntent() {
+    public void disableIntentSource() {
         try {
             if (hasKubernetes()) {
                 LabKubernetes.of(paths, fabric).kill();
             } else {
-                Files.move(paths.intent(), hidden(), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(paths.intent(), movedIntentPath(), StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException failed) {
             throw new LabException("failed to make the manifests unavailable: " + failed, failed);
@@ -416,46 +431,47 @@ public final class Lab {
     }
 
     /**
-     * Restores the source of the intent, by restarting the API server or by moving the manifest directory back. The source is available again within seconds.
+     * Restores the source of the intent, by restarting the API server or by moving the manifest
+     * directory back. The source is available again within seconds.
      */
-    public void regainIntent() {
+    public void restoreIntentSource() {
         try {
             if (hasKubernetes()) {
                 LabKubernetes.of(paths, fabric).start();
             } else {
-                Files.move(hidden(), paths.intent(), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(movedIntentPath(), paths.intent(), StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException failed) {
-            throw new LabException("failed to make the manifests available again: " + failed, failed);
+            throw new LabException(
+                    "failed to make the manifests available again: " + failed, failed);
         }
     }
 
-    private Path hidden() {
+    private Path movedIntentPath() {
         return paths.intent().resolveSibling(paths.intent().getFileName() + ".away");
     }
 
     /**
-     * Kills all processes of a lab and removes its namespaces and files, even if the lab is only partly built. Idempotent.
+     * Kills all processes of a lab and removes its namespaces and files, even if the lab is only
+     * partly built. Idempotent.
      */
     static void down(LabPaths paths) {
         LabNetwork.down(paths);
-        LabKubelets.tidy(paths);
+        LabKubelets.cleanUp(paths);
         delete(paths.root());
     }
 
-    /**
-     * Deletes a directory recursively. Does nothing if the directory does not exist.
-     */
-    public static void delete(Path folder) {
-        if (!Files.exists(folder)) {
+    /** Deletes a directory recursively. Does nothing if the directory does not exist. */
+    public static void delete(Path directory) {
+        if (!Files.exists(directory)) {
             return;
         }
-        try (var files = Files.walk(folder)) {
+        try (var files = Files.walk(directory)) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
-        } catch (IOException busy) {
-            throw new LabException("failed to remove " + folder + ": " + busy, busy);
+        } catch (IOException e) {
+            throw new LabException("failed to remove " + directory + ": " + e, e);
         }
     }
 }

@@ -13,17 +13,22 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Builds a lab step by step: files, enrollment, network, clear-text counters, network cuts, nodes and pods. If a step throws, the caller must remove the partly built lab.
+ * Builds a lab step by step: files, enrollment, network, clear-text counters, network cuts, nodes
+ * and pods. If a step throws, the caller must remove the partly built lab.
  */
 final class LabBuilder {
     private final LabPaths paths;
-    private final Manifests manifests;
+    private final LabManifests manifests;
     private final LabTopology topology;
-    private final NodeConfig.Intent source;
+    private final NodeConfig.IntentMode source;
 
-    private final Progress progress;
+    private final ProgressPrinter progress;
 
-    LabBuilder(LabPaths paths, Manifests manifests, NodeConfig.Intent source, Progress progress) {
+    LabBuilder(
+            LabPaths paths,
+            LabManifests manifests,
+            NodeConfig.IntentMode source,
+            ProgressPrinter progress) {
         this.paths = paths;
         this.manifests = manifests;
         this.topology = manifests.topology();
@@ -34,6 +39,7 @@ final class LabBuilder {
 
     /**
      * Reserves the lab's name by creating its directory, and records this process as the owner.
+     *
      * @throws LabException if a lab with this name already exists
      */
     static void claim(LabPaths paths) {
@@ -43,57 +49,65 @@ final class LabBuilder {
             Files.writeString(paths.owner(), Long.toString(ProcessHandle.current().pid()));
         } catch (FileAlreadyExistsException taken) {
             throw new LabException(
-                    ("lab '%s' already exists; remove it with 'selvedge lab down" + " --lab %s', or choose another name with --lab").formatted(paths.lab(), paths.lab()),
+                    ("lab '%s' already exists; remove it with 'selvedge lab down"
+                                    + " --lab %s', or choose another name with --lab")
+                            .formatted(paths.lab(), paths.lab()),
                     taken);
         } catch (IOException denied) {
             throw new LabException(
-                    "failed to create %s (%s); run the command as root".formatted(paths.root(), denied), denied);
+                    "failed to create %s (%s); run the command as root"
+                            .formatted(paths.root(), denied),
+                    denied);
         }
     }
 
     /**
-     * Builds the lab up to and including starting the nodes. Does not create pods or wait for the nodes to become healthy.
+     * Builds the lab up to and including starting the nodes. Does not create pods or wait for the
+     * nodes to become healthy.
      */
-    Lab build(LabSession.Cuts wanted, Consumer<Lab> untouched) {
-        var fabric = enrol();
-        var cuts = new TreeSet<>(wanted.of(topology, fabric));
+    Lab build(LabSession.InitialCuts initialCuts, Consumer<Lab> beforeInstall) {
+        var fabric = enroll();
+        var cuts = new TreeSet<>(initialCuts.of(topology, fabric));
         progress.print(
                 "enrolled %d nodes; %s runs the authority"
                         .formatted(fabric.members().size(), fabric.authority()));
         var lab = new Lab(paths, topology, fabric);
         new LabNetwork(paths, topology).up();
-        progress.print("created the network: %d sites connected by a WAN router".formatted(topology.sites().size()));
+        progress.print(
+                "created the network: %d sites connected by a WAN router"
+                        .formatted(topology.sites().size()));
         lab.counters().install();
         progress.print(
-                ("installed %d counters for unencrypted pod traffic and verified" + " each with a test packet")
+                ("installed %d counters for unencrypted pod traffic and verified"
+                                + " each with a test packet")
                         .formatted(lab.counters().read().size()));
         cuts.forEach(lab::cut);
         if (!cuts.isEmpty()) {
             progress.print("blocked these network paths: " + cuts);
         }
         if (source.isKubernetes()) {
-            LabKubernetes.up(paths, fabric.authority(), source == NodeConfig.Intent.KUBELETS);
+            LabKubernetes.up(paths, fabric.authority(), source == NodeConfig.IntentMode.KUBELETS);
             progress.print(
                     "started a Kubernetes API server on %s and applied the manifests"
                             .formatted(fabric.authority()));
         }
-        start(lab, untouched);
+        start(lab, beforeInstall);
         progress.print("nodes started: " + topology.nodeNames());
         return lab;
     }
 
-    private void start(Lab lab, Consumer<Lab> untouched) {
+    private void start(Lab lab, Consumer<Lab> beforeInstall) {
         try {
-            new CloudOverlay(paths, topology, FolderEnroller.intent(paths)).lay();
-            if (source == NodeConfig.Intent.KUBELETS) {
+            new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install();
+            if (source == NodeConfig.IntentMode.KUBELETS) {
                 new LabKubelets(paths, lab).up();
                 progress.print("started the kubelets and loaded the container images");
             }
-            untouched.accept(lab);
-            if (source == NodeConfig.Intent.KUBELETS) {
-                new ChartInstall(paths, lab).run(progress);
-            } else if (source == NodeConfig.Intent.OPERATOR) {
-                LabKubernetes.of(paths, lab.fabric()).operate(paths, lab);
+            beforeInstall.accept(lab);
+            if (source == NodeConfig.IntentMode.KUBELETS) {
+                new HelmInstaller(paths, lab).run(progress);
+            } else if (source == NodeConfig.IntentMode.OPERATOR) {
+                LabKubernetes.of(paths, lab.fabric()).enableOperator(paths, lab);
                 FakeKubelet.start(paths, lab);
             } else {
                 topology.nodes().forEach(node -> lab.process(node.name()).start());
@@ -103,48 +117,48 @@ final class LabBuilder {
         }
     }
 
-    private Fabric enrol() {
+    private LabFabric enroll() {
         try {
             Files.createDirectories(paths.intent());
-        } catch (IOException full) {
-            throw new LabException("failed to create a directory in " + paths.root() + ": " + full, full);
+        } catch (IOException e) {
+            throw new LabException("failed to create a directory in " + paths.root() + ": " + e, e);
         }
         var labFile = manifests.labFile();
-        Manifests.copy(labFile, paths.labDocument());
+        LabManifests.copy(labFile, paths.labDocument());
         manifests.copyInto(paths.intent(), List.of(labFile));
-        var fabric = FolderEnroller.enrol(paths, topology);
-        var placed = new TreeSet<>(topology.nodeNames());
-        if (!placed.equals(fabric.members().keySet())) {
+        var fabric = OfflineLabEnroller.enrol(paths, topology);
+        var labNodes = new TreeSet<>(topology.nodeNames());
+        if (!labNodes.equals(fabric.members().keySet())) {
             throw new LabException(
-                    ("the Lab document lists the nodes %s, but the manifests declare" + " %s; both must list the same nodes")
-                            .formatted(placed, fabric.members().keySet()));
+                    ("the Lab document lists the nodes %s, but the manifests declare"
+                                    + " %s; both must list the same nodes")
+                            .formatted(labNodes, fabric.members().keySet()));
         }
-        placed.forEach(node ->
+        labNodes.forEach(node ->
                 NodeConfig.write(
                         paths,
                         node,
-                        node.equals(fabric.authority()) ? source : NodeConfig.Intent.NOWHERE));
+                        node.equals(fabric.authority()) ? source : NodeConfig.IntentMode.NONE));
         fabric.write(paths.fabric());
         return fabric;
     }
 
-    /**
-     * Creates the pods of each node as soon as the node has written its CNI conflist.
-     */
-    void pods(Lab lab, Duration patience) {
-        if (source == NodeConfig.Intent.KUBELETS) {
-            new LabKubelets(paths, lab).pods(patience.multipliedBy(2));
-            new ChartInstall(paths, lab).learnAddresses();
-            progress.print("started %d pods through the kubelets".formatted(topology.pods().size()));
+    /** Creates the pods of each node as soon as the node has written its CNI conflist. */
+    void pods(Lab lab, Duration timeout) {
+        if (source == NodeConfig.IntentMode.KUBELETS) {
+            new LabKubelets(paths, lab).pods(timeout.multipliedBy(2));
+            new HelmInstaller(paths, lab).recordFabricAddresses();
+            progress.print(
+                    "started %d pods through the kubelets".formatted(topology.pods().size()));
             return;
         }
-        var pods = new Pods(paths);
+        var pods = new LabPods(paths);
         var failures = new ConcurrentLinkedQueue<String>();
         try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
             for (var node : topology.nodes()) {
                 each.execute(() -> {
                     try {
-                        pods.makeOn(node.name(), topology, patience);
+                        pods.createOn(node.name(), topology, timeout);
                     } catch (LabException failed) {
                         failures.add(String.valueOf(failed.getMessage()));
                     }
@@ -152,23 +166,25 @@ final class LabBuilder {
             }
         }
         if (!failures.isEmpty()) {
-            throw new LabException(String.join("\n", failures) + "\n" + logs(lab));
+            throw new LabException(String.join("\n", failures) + "\n" + unhealthyNodeLogs(lab));
         }
         progress.print("created %d pods with the CNI plugins".formatted(topology.pods().size()));
-        if (source == NodeConfig.Intent.OPERATOR) {
-            LabKubernetes.of(paths, lab.fabric()).awaitOperator(patience);
-            progress.print("the operator has deployed all nodes, and the agents have joined with" + " their service account tokens");
+        if (source == NodeConfig.IntentMode.OPERATOR) {
+            LabKubernetes.of(paths, lab.fabric()).awaitOperator(timeout);
+            progress.print(
+                    "the operator has deployed all nodes, and the agents have joined with"
+                            + " their service account tokens");
         }
     }
 
     /**
      * Returns the reason and the last log lines of each unhealthy node, for use in error messages.
      */
-    static String logs(Lab lab) {
+    static String unhealthyNodeLogs(Lab lab) {
         var text = new StringBuilder();
-        lab.notCarrying()
-                .forEach((node, why) -> {
-                    text.append("%n%s %s; last log lines:%n".formatted(node, why));
+        lab.unhealthyNodes()
+                .forEach((node, reason) -> {
+                    text.append("%n%s %s; last log lines:%n".formatted(node, reason));
                     lab.process(node)
                             .logTail(12)
                             .forEach(line -> text.append("    ").append(line).append('\n'));

@@ -26,13 +26,13 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge lab} and its subcommands, which manage a test fabric on the local host. Requires root.
+ * Implements {@code selvedge lab} and its subcommands, which manage a test fabric on the local
+ * host. Requires root.
  */
 @Command(
         name = "lab",
-        subcommands = {PodFaultCommands.Restart.class, PodFaultCommands.Reboot.class},
-        description =
-                "Run a test fabric in network namespaces on this host. Requires root.",
+        subcommands = {LabFaultCommands.Restart.class, LabFaultCommands.Reboot.class},
+        description = "Run a test fabric in network namespaces on this host. Requires root.",
         footer = {
             "  selvedge lab up -f examples/demo",
             "  selvedge lab cut edge1",
@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
             "  selvedge lab down"
         })
 public final class LabCommand extends CommandGroup {
-    private static final Duration STARTED = Duration.ofMinutes(1);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -59,56 +59,71 @@ public final class LabCommand extends CommandGroup {
                 "  selvedge lab up -f examples/demo --kubernetes"
             })
     int up(
-            @Option(names = "-f", required = true, paramLabel = "PATH", description = "Directory that contains the manifests and the Lab document.")
+            @Option(
+                            names = "-f",
+                            required = true,
+                            paramLabel = "PATH",
+                            description =
+                                    "Directory that contains the manifests and the Lab document.")
                     Path path,
             @Option(
                             names = "--kubernetes",
                             description = {
-                                "Store the manifests in a Kubernetes API server," + " and let the operator deploy the nodes.",
-                                "The first run builds the API server with Go, which" + " takes up to ten minutes."
+                                "Store the manifests in a Kubernetes API server,"
+                                        + " and let the operator deploy the nodes.",
+                                "The first run builds the API server with Go, which"
+                                        + " takes up to ten minutes."
                             })
                     boolean kubernetes,
             @Option(
                             names = "--no-operator",
                             description =
-                                    "With --kubernetes, start the nodes as plain host" + " processes and use the API server only to store" + " the manifests.")
-                    boolean plain,
+                                    "With --kubernetes, start the nodes as plain host"
+                                            + " processes and use the API server only to store"
+                                            + " the manifests.")
+                    boolean noOperator,
             @Option(
                             names = "--kubelet",
                             description = {
-                                "Like --kubernetes, but run a real kubelet and" + " containerd on each node.",
-                                "Helm installs the chart with the real images, and" + " the kubelets also run the lab's pods."
+                                "Like --kubernetes, but run a real kubelet and"
+                                        + " containerd on each node.",
+                                "Helm installs the chart with the real images, and"
+                                        + " the kubelets also run the lab's pods."
                             })
                     boolean kubelet,
             @Option(
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
-                            converter = DurationArgument.Patience.class,
+                            converter = DurationArgument.TimeoutConverter.class,
                             description =
-                                    "Time to wait for all nodes to become healthy" + " (default: ${DEFAULT-VALUE}).")
-                    Duration patience) {
-        var progress = new Progress(System.out);
+                                    "Time to wait for all nodes to become healthy"
+                                            + " (default: ${DEFAULT-VALUE}).")
+                    Duration timeout) {
+        var progress = new ProgressPrinter(System.out);
         var session = LabSession.of(name, progress);
         if (kubelet) {
             session.withKubelets();
-        } else if (kubernetes && plain) {
+        } else if (kubernetes && noOperator) {
             session.withKubernetes();
         } else if (kubernetes) {
             session.withOperator();
         }
-        try (var _ = new Interruptible()) {
-            var lab = session.up(path, (_, _) -> List.of(), patience);
-            boolean carries = awaitCarrying(lab, session, patience);
+        try (var _ = new InterruptGuard()) {
+            var lab = session.up(path, (_, _) -> List.of(), timeout);
+            boolean healthy = awaitHealthy(lab, session, timeout);
             session.release();
-            progress.show(lab.snapshot().table());
-            if (!carries) {
+            progress.printRaw(lab.snapshot().table());
+            if (!healthy) {
                 throw new LabException(
-                        ("%s%nnot all nodes are healthy after %d s. The lab is still" + " running and may just need more time on a busy host. Run" + " 'selvedge doctor' for details.")
-                                .formatted(LabBuilder.logs(lab), patience.toSeconds()));
+                        ("%s%nnot all nodes are healthy after %d s. The lab is still"
+                                        + " running and may just need more time on a busy host. Run"
+                                        + " 'selvedge doctor' for details.")
+                                .formatted(LabBuilder.unhealthyNodeLogs(lab), timeout.toSeconds()));
             }
-            return done(
-                    "the lab is ready: all pods that are allowed to communicate can" + " reach each other",
+            return printSummary(
+                    "the lab is ready: all pods that are allowed to communicate can"
+                            + " reach each other",
                     "to ping from a pod: selvedge lab exec POD -- ping ADDRESS",
                     "to disconnect a node from the network: selvedge lab cut NODE",
                     "to show a node's events and their causes: selvedge history NODE",
@@ -116,15 +131,13 @@ public final class LabCommand extends CommandGroup {
         }
     }
 
-    /**
-     * Waits until all nodes are healthy, and removes the lab if the wait is interrupted.
-     */
-    private static boolean awaitCarrying(Lab lab, LabSession session, Duration patience) {
+    /** Waits until all nodes are healthy, and removes the lab if the wait is interrupted. */
+    private static boolean awaitHealthy(Lab lab, LabSession session, Duration timeout) {
         boolean waited = false;
         try {
-            boolean carries = lab.awaitCarrying(patience);
+            boolean healthy = lab.awaitHealthy(timeout);
             waited = true;
-            return carries;
+            return healthy;
         } finally {
             if (!waited) {
                 session.down();
@@ -134,7 +147,8 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description =
-                    "Show node status, pod addresses, network cuts and the number" + " of clear-text packets seen.",
+                    "Show node status, pod addresses, network cuts and the number"
+                            + " of clear-text packets seen.",
             footer = {"  selvedge lab status", "  selvedge lab status --lab demo -o json"})
     int status(@Mixin OutputOption output) {
         var status = lab().snapshot();
@@ -183,7 +197,8 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Run a bash command with kubectl, helm and the kubectl plugin set" + " up for a lab created with --kubelet.",
+                "Run a bash command with kubectl, helm and the kubectl plugin set"
+                        + " up for a lab created with --kubelet.",
                 "Exits with the exit code of the command."
             },
             footer = {
@@ -193,10 +208,12 @@ public final class LabCommand extends CommandGroup {
     int shell(
             @Parameters(
                             paramLabel = "LINE",
-                            description = "Bash command line. It runs in the directory that" + " contains the lab's values.yaml.")
+                            description =
+                                    "Bash command line. It runs in the directory that"
+                                            + " contains the lab's values.yaml.")
                     String line)
             throws IOException, InterruptedException {
-        return new ProcessBuilder(lab().workstation(line)).inheritIO().start().waitFor();
+        return new ProcessBuilder(lab().shellCommand(line)).inheritIO().start().waitFor();
     }
 
     @Command(
@@ -209,45 +226,54 @@ public final class LabCommand extends CommandGroup {
                 "  selvedge lab apply --delete community.yaml"
             })
     int apply(
-            @Option(names = "-f", paramLabel = "PATH", description = "Manifest file or directory to apply.")
+            @Option(
+                            names = "-f",
+                            paramLabel = "PATH",
+                            description = "Manifest file or directory to apply.")
                     @Nullable Path path,
             @Option(
                             names = "--delete",
                             paramLabel = "NAME",
-                            description = "Delete a previously applied file, or a single object" + " given as KIND/NAME.")
+                            description =
+                                    "Delete a previously applied file, or a single object"
+                                            + " given as KIND/NAME.")
                     @Nullable String delete,
             @Option(
                             names = "--timeout",
                             defaultValue = "60s",
                             paramLabel = "TIME",
-                            converter = DurationArgument.Patience.class,
+                            converter = DurationArgument.TimeoutConverter.class,
                             description =
-                                    "Time to wait for the nodes, or 0 to not wait" + " (default: ${DEFAULT-VALUE}).")
-                    Duration patience)
+                                    "Time to wait for the nodes, or 0 to not wait"
+                                            + " (default: ${DEFAULT-VALUE}).")
+                    Duration timeout)
             throws IOException, InterruptedException {
         var lab = lab();
         if (path != null) {
-            lab.machinesFor(path);
+            lab.checkManifests(path);
         }
-        var place = lab.manifests();
-        var draft = ProposedChange.of(place, path, delete);
+        var location = lab.manifests();
+        var change = ProposedChange.of(location, path, delete);
         var outcome =
                 new Rollout(
-                                RolloutObserver.on(place.socket()),
-                                patience,
+                                RolloutObserver.on(location.socket()),
+                                timeout,
                                 spec.commandLine().getErr())
-                        .make(draft);
-        var next = new ArrayList<>(draft.edits());
-        next.addAll(draft.notes());
+                        .apply(change);
+        var next = new ArrayList<>(change.edits());
+        next.addAll(change.notes());
         next.addAll(outcome.problems());
-        next.add("to show which nodes applied the change and how long it took: selvedge convergence " + outcome.change());
-        return done(outcome.says(), next.toArray(String[]::new));
+        next.add(
+                "to show which nodes applied the change and how long it took: selvedge convergence "
+                        + outcome.change());
+        return printSummary(outcome.message(), next.toArray(String[]::new));
     }
 
     @Command(
             description = {
                 "Add an edge node to the running lab.",
-                "Like a real host, the node is declared and invited, joins with its" + " own keys, and starts. It gets one pod, named NODE-a."
+                "Like a real host, the node is declared and invited, joins with its"
+                        + " own keys, and starts. It gets one pod, named NODE-a."
             },
             footer = "  selvedge lab add edge5 --site plant-a --community line-1")
     int add(
@@ -267,18 +293,20 @@ public final class LabCommand extends CommandGroup {
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
-                            converter = DurationArgument.Patience.class,
-                            description = "Time to wait for the node to become healthy (default:" + " ${DEFAULT-VALUE}).")
-                    Duration patience)
+                            converter = DurationArgument.TimeoutConverter.class,
+                            description =
+                                    "Time to wait for the node to become healthy (default:"
+                                            + " ${DEFAULT-VALUE}).")
+                    Duration timeout)
             throws IOException, InterruptedException {
-        var progress = new Progress(System.out);
-        var joined = new TreeSet<String>();
+        var progress = new ProgressPrinter(System.out);
+        var communityNames = new TreeSet<String>();
         if (communities != null) {
-            joined.addAll(communities);
+            communityNames.addAll(communities);
         }
-        var lab = machines(progress).add(node, site, joined, patience);
-        progress.show(lab.snapshot().table());
-        return done(
+        var lab = hostManager(progress).add(node, site, communityNames, timeout);
+        progress.printRaw(lab.snapshot().table());
+        return printSummary(
                 "added node %s; its pods can reach all allowed peers".formatted(node),
                 "to ping from its pod: selvedge lab exec %s-a -- ping ADDRESS".formatted(node),
                 "to revoke its keys, as you would for a stolen host: selvedge revoke " + node,
@@ -287,16 +315,19 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description =
-                    "Remove a node from the running lab: revoke its keys and delete" + " its manifest and host.",
+                    "Remove a node from the running lab: revoke its keys and delete"
+                            + " its manifest and host.",
             footer = "  selvedge lab remove edge5")
-    int remove(@Parameters(paramLabel = "NODE", description = "Name of the node to remove.") String node)
+    int remove(
+            @Parameters(paramLabel = "NODE", description = "Name of the node to remove.")
+                    String node)
             throws IOException, InterruptedException {
-        machines(new Progress(System.out)).remove(node);
-        return done("removed node %s and revoked its keys".formatted(node));
+        hostManager(new ProgressPrinter(System.out)).remove(node);
+        return printSummary("removed node %s and revoked its keys".formatted(node));
     }
 
-    private LabMachines machines(Progress progress) {
-        return new LabMachines(paths(), lab(), progress);
+    private LabHostManager hostManager(ProgressPrinter progress) {
+        return new LabHostManager(paths(), lab(), progress);
     }
 
     @Command(
@@ -307,10 +338,12 @@ public final class LabCommand extends CommandGroup {
             @Parameters(
                             arity = "0..1",
                             paramLabel = "B",
-                            description = "Node or site to disconnect A from (default: the whole" + " network).")
+                            description =
+                                    "Node or site to disconnect A from (default: the whole"
+                                            + " network).")
                     @Nullable String b) {
-        lab().cut(Cut.of(a, b));
-        return done(
+        lab().cut(NetworkCut.of(a, b));
+        return printSummary(
                 "disconnected %s from %s".formatted(a, b == null ? "the whole network" : b),
                 "to see the effect on the tunnels: selvedge lab status",
                 "to reconnect: selvedge lab heal " + (b == null ? a : a + " " + b));
@@ -320,23 +353,29 @@ public final class LabCommand extends CommandGroup {
             description = "Undo a network cut, or all cuts if no names are given.",
             footer = {"  selvedge lab heal", "  selvedge lab heal plant-a plant-b"})
     int heal(
-            @Parameters(arity = "0..1", paramLabel = "A", description = "First node or site, as given to 'selvedge lab cut'.")
+            @Parameters(
+                            arity = "0..1",
+                            paramLabel = "A",
+                            description = "First node or site, as given to 'selvedge lab cut'.")
                     @Nullable String a,
-            @Parameters(arity = "0..1", paramLabel = "B", description = "Second node or site, as given to 'selvedge lab cut'.")
+            @Parameters(
+                            arity = "0..1",
+                            paramLabel = "B",
+                            description = "Second node or site, as given to 'selvedge lab cut'.")
                     @Nullable String b) {
         var lab = lab();
         var cut = lab.cuts();
         if (a == null) {
             lab.healAll();
         } else {
-            lab.heal(Cut.of(a, b));
+            lab.heal(NetworkCut.of(a, b));
         }
         if (cut.isEmpty()) {
-            return done("nothing to reconnect: the lab has no network cuts");
+            return printSummary("nothing to reconnect: the lab has no network cuts");
         }
-        return done(
+        return printSummary(
                 a == null
-                        ? "removed all network cuts: " + LabStatus.listed(cut)
+                        ? "removed all network cuts: " + LabStatus.formatCuts(cut)
                         : "reconnected %s".formatted(a),
                 "the affected tunnels recover within seconds; to check: selvedge lab status");
     }
@@ -346,7 +385,7 @@ public final class LabCommand extends CommandGroup {
             footer = "  selvedge lab kill edge1")
     int kill(@Parameters(paramLabel = "NODE", description = "Name of the node.") String node) {
         lab().process(node).kill();
-        return done(
+        return printSummary(
                 "killed the JVM of %s; its tunnels stay up".formatted(node),
                 "to start it again: selvedge lab start " + node);
     }
@@ -357,21 +396,24 @@ public final class LabCommand extends CommandGroup {
     int start(@Parameters(paramLabel = "NODE", description = "Name of the node.") String node) {
         var lab = lab();
         lab.process(node).boot();
-        lab.awaitAnswer(node, STARTED);
-        return done(
+        lab.awaitStatus(node, START_TIMEOUT);
+        return printSummary(
                 "started %s; the node is responding".formatted(node),
                 "its tunnels become healthy within seconds; to check: selvedge lab status");
     }
 
     @Command(
-            description = "Stop all processes of the lab and delete its network namespaces and files.",
+            description =
+                    "Stop all processes of the lab and delete its network namespaces and files.",
             footer = "  selvedge lab down")
     int down() {
         if (LabSession.isOwned(paths())) {
-            throw new LabException("another process is still building this lab or running the demo in it;" + " stop that process first (Ctrl-C)");
+            throw new LabException(
+                    "another process is still building this lab or running the demo in it;"
+                            + " stop that process first (Ctrl-C)");
         }
         Lab.down(paths());
-        return done("removed lab '%s'".formatted(name));
+        return printSummary("removed lab '%s'".formatted(name));
     }
 
     private LabPaths paths() {
@@ -382,8 +424,8 @@ public final class LabCommand extends CommandGroup {
         return Lab.open(paths());
     }
 
-    int done(String done, String... next) {
-        CommandSummary.print(spec.commandLine().getOut(), done, next);
+    int printSummary(String summary, String... next) {
+        CommandSummary.print(spec.commandLine().getOut(), summary, next);
         return ExitCode.DONE.code();
     }
 }

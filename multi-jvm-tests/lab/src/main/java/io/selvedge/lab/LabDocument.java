@@ -3,10 +3,10 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.manifest.Literals;
-import io.selvedge.intent.manifest.ManifestFault;
+import io.selvedge.intent.manifest.ManifestException;
+import io.selvedge.intent.manifest.ManifestLiterals;
 import io.selvedge.intent.manifest.YamlField;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -25,11 +25,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and validates the {@code selvedge.io/v1alpha1 Lab} document, which describes a lab's sites, nodes and pods. Unknown fields are rejected. All errors are reported together, each with its file, line, field and a suggested fix.
+ * Parses and validates the {@code selvedge.io/v1alpha1 Lab} document, which describes a lab's
+ * sites, nodes and pods. Unknown fields are rejected. All errors are reported together, each with
+ * its file, line, field and a suggested fix.
  */
 final class LabDocument {
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?");
-    private static final Cidr TRANSFER = Cidr.parse("10.98.0.0/16");
+    private static final Cidr WAN_CIDR = Cidr.parse("10.98.0.0/16");
     private static final String API_VERSION = "selvedge.io/v1alpha1";
 
     private final SortedSet<ManifestError> errors = new TreeSet<>();
@@ -43,37 +45,38 @@ final class LabDocument {
         return new LabDocument().read(document);
     }
 
-    /**
-     * A parsing step that returns a value or fails with a {@link ManifestFault}.
-     */
-    private interface Reading<T> {
-        T read() throws ManifestFault;
+    /** A parsing step that returns a value or fails with a {@link ManifestException}. */
+    private interface ParseStep<T> {
+        T read() throws ManifestException;
     }
 
     /**
-     * Runs a parsing step. If the step fails, records the error and returns null, so that all errors can be reported together.
+     * Runs a parsing step. If the step fails, records the error and returns null, so that all
+     * errors can be reported together.
      */
-    private <T> @Nullable T noted(Reading<T> reading) {
+    private <T> @Nullable T tryParse(ParseStep<T> step) {
         try {
-            return reading.read();
-        } catch (ManifestFault fault) {
+            return step.read();
+        } catch (ManifestException fault) {
             errors.add(fault.error());
             return null;
         }
     }
 
     private LabTopology read(YamlField document) {
-        only(document, Set.of("apiVersion", "kind", "metadata", "spec"));
-        noted(() -> exactly(document, "apiVersion", API_VERSION));
-        noted(() -> exactly(document, "kind", "Lab"));
-        var spec = noted(() -> document.get("spec", "spec: { sites: ..., nodes: ..., pods: ... }"));
+        allowOnly(document, Set.of("apiVersion", "kind", "metadata", "spec"));
+        tryParse(() -> requireValue(document, "apiVersion", API_VERSION));
+        tryParse(() -> requireValue(document, "kind", "Lab"));
+        var spec =
+                tryParse(() -> document.get("spec", "spec: { sites: ..., nodes: ..., pods: ... }"));
         if (spec != null) {
-            only(spec, Set.of("sites", "nodes", "pods"));
-            each(spec, "sites", this::site);
-            each(spec, "nodes", this::node);
-            each(spec, "pods", this::pod);
+            allowOnly(spec, Set.of("sites", "nodes", "pods"));
+            forEachEntry(spec, "sites", this::site);
+            forEachEntry(spec, "nodes", this::node);
+            forEachEntry(spec, "pods", this::pod);
             if (errors.isEmpty()) {
-                noted(() -> inhabited(spec.get("sites", "sites: [{ name: cloud, ... }]")));
+                tryParse(() ->
+                        requireNodesAtEachSite(spec.get("sites", "sites: [{ name: cloud, ... }]")));
             }
         }
         if (!errors.isEmpty()) {
@@ -83,7 +86,8 @@ final class LabDocument {
         return new LabTopology(sites, nodes, pods);
     }
 
-    private List<LabTopology.Site> inhabited(YamlField field) throws ManifestFault {
+    private List<LabTopology.Site> requireNodesAtEachSite(YamlField field)
+            throws ManifestException {
         if (sites.isEmpty()) {
             throw field.fault("is empty", "add at least one site with one node");
         }
@@ -98,75 +102,89 @@ final class LabDocument {
     }
 
     private void site(YamlField entry) {
-        only(entry, Set.of("name", "nat", "subnet"));
-        var name = noted(() -> name(entry.get("name", "name: plant-a")));
-        var nat = noted(() -> nat(entry.find("nat")));
-        var subnet = noted(() -> subnet(entry.get("subnet", "subnet: 192.168.1.0/24")));
+        allowOnly(entry, Set.of("name", "nat", "subnet"));
+        var name = tryParse(() -> name(entry.get("name", "name: plant-a")));
+        var nat = tryParse(() -> nat(entry.find("nat")));
+        var subnet = tryParse(() -> subnet(entry.get("subnet", "subnet: 192.168.1.0/24")));
         if (name == null || subnet == null) {
             return;
         }
-        var site = new LabTopology.Site(name, Objects.requireNonNullElse(nat, Nat.NONE), subnet);
+        var site =
+                new LabTopology.Site(name, Objects.requireNonNullElse(nat, NatType.NONE), subnet);
         for (var other : sites) {
             if (other.name().equals(name)) {
-                problem(entry, "name", "site name '%s' is already in use".formatted(name), "choose another name");
+                problem(
+                        entry,
+                        "name",
+                        "site name '%s' is already in use".formatted(name),
+                        "choose another name");
             }
             if (other.subnet().overlaps(subnet) && !(site.nat() && other.nat())) {
                 problem(
                         entry,
                         "subnet",
                         "%s overlaps the subnet of site %s".formatted(subnet, other.name()),
-                        "choose another subnet, because subnets may overlap only if" + " both sites are behind NAT");
+                        "choose another subnet, because subnets may overlap only if"
+                                + " both sites are behind NAT");
             }
         }
         sites.add(site);
     }
 
-    private static Cidr subnet(YamlField field) throws ManifestFault {
-        var subnet = Literals.cidr(field).value();
-        if (subnet.isV6() || subnet.length() > 29 || subnet.overlaps(TRANSFER)) {
+    private static Cidr subnet(YamlField field) throws ManifestException {
+        var subnet = ManifestLiterals.cidr(field).value();
+        if (subnet.isV6() || subnet.length() > 29 || subnet.overlaps(WAN_CIDR)) {
             throw field.fault(
                     subnet + " cannot be used as a site subnet",
-                    ("use an IPv4 subnet of size /29 or larger outside %s, which is" + " reserved for the lab's WAN")
-                            .formatted(TRANSFER));
+                    ("use an IPv4 subnet of size /29 or larger outside %s, which is"
+                                    + " reserved for the lab's WAN")
+                            .formatted(WAN_CIDR));
         }
         return subnet;
     }
 
     private void node(YamlField entry) {
-        only(entry, Set.of("name", "site", "address"));
-        var name = noted(() -> name(entry.get("name", "name: edge1")));
-        var site = noted(() -> name(entry.get("site", "site: plant-a")));
-        var address = noted(() -> address(entry.get("address", "address: 192.168.1.2")));
+        allowOnly(entry, Set.of("name", "site", "address"));
+        var name = tryParse(() -> name(entry.get("name", "name: edge1")));
+        var site = tryParse(() -> name(entry.get("site", "site: plant-a")));
+        var address = tryParse(() -> address(entry.get("address", "address: 192.168.1.2")));
         if (name == null || site == null || address == null) {
             return;
         }
-        unused(entry, name);
-        var there = sites.stream().filter(one -> one.name().equals(site)).findFirst();
-        if (there.isEmpty()) {
+        requireUnusedName(entry, name);
+        var nodeSite = sites.stream().filter(one -> one.name().equals(site)).findFirst();
+        if (nodeSite.isEmpty()) {
             problem(
                     entry,
                     "site",
                     "site '%s' not found".formatted(site),
                     "use one of " + sites.stream().map(LabTopology.Site::name).toList());
-        } else if (!there.get().subnet().contains(address)
-                || address.equals(there.get().subnet().base())
-                || address.equals(there.get().gateway())) {
+        } else if (!nodeSite.get().subnet().contains(address)
+                || address.equals(nodeSite.get().subnet().base())
+                || address.equals(nodeSite.get().gateway())) {
             problem(
                     entry,
                     "address",
-                    "%s is not a usable host address in %s".formatted(address, there.get().subnet()),
-                    "use an address in the subnet above the gateway address " + there.get().gateway());
+                    "%s is not a usable host address in %s"
+                            .formatted(address, nodeSite.get().subnet()),
+                    "use an address in the subnet above the gateway address "
+                            + nodeSite.get().gateway());
         }
         for (var other : nodes) {
             if (other.site().equals(site) && other.address().equals(address)) {
-                problem(entry, "address", "the address is already used by node %s".formatted(other.name()), "choose another address");
+                problem(
+                        entry,
+                        "address",
+                        "the address is already used by node %s".formatted(other.name()),
+                        "choose another address");
             }
             if (sites.stream().anyMatch(one -> one.name().equals(other.name()))
                     && other.site().equals(site)) {
                 problem(
                         entry,
                         "site",
-                        ("node %s has the same name as a site, so it must be the" + " only node at its site")
+                        ("node %s has the same name as a site, so it must be the"
+                                        + " only node at its site")
                                 .formatted(other.name()),
                         "rename the site");
             }
@@ -175,13 +193,13 @@ final class LabDocument {
     }
 
     private void pod(YamlField entry) {
-        only(entry, Set.of("name", "node"));
-        var name = noted(() -> name(entry.get("name", "name: sensor")));
-        var node = noted(() -> name(entry.get("node", "node: edge1")));
+        allowOnly(entry, Set.of("name", "node"));
+        var name = tryParse(() -> name(entry.get("name", "name: sensor")));
+        var node = tryParse(() -> name(entry.get("node", "node: edge1")));
         if (name == null || node == null) {
             return;
         }
-        unused(entry, name);
+        requireUnusedName(entry, name);
         if (nodes.stream().noneMatch(one -> one.name().equals(node))) {
             problem(
                     entry,
@@ -192,17 +210,19 @@ final class LabDocument {
         pods.add(new LabTopology.Pod(name, node));
     }
 
-    private void unused(YamlField entry, String name) {
-        var against = against(name, nodes, pods);
-        if (against != null) {
-            problem(entry, "name", against, "choose another name");
+    private void requireUnusedName(YamlField entry, String name) {
+        var nameProblem = nameProblem(name, nodes, pods);
+        if (nameProblem != null) {
+            problem(entry, "name", nameProblem, "choose another name");
         }
     }
 
     /**
-     * Returns the reason why a name cannot be used for a new node or pod, or null if it can be used. A node and a pod must not share a name, because both names become network namespace names.
+     * Returns the reason why a name cannot be used for a new node or pod, or null if it can be
+     * used. A node and a pod must not share a name, because both names become network namespace
+     * names.
      */
-    static @Nullable String against(
+    static @Nullable String nameProblem(
             String name, List<LabTopology.Node> nodes, List<LabTopology.Pod> pods) {
         if (!NAME.matcher(name).matches()) {
             return "'%s' is not a valid name".formatted(name);
@@ -216,16 +236,14 @@ final class LabDocument {
         return taken ? "'%s' is taken by another node or pod".formatted(name) : null;
     }
 
-    /**
-     * Serializes a topology as a Lab document. The output is JSON, which is also valid YAML.
-     */
+    /** Serializes a topology as a Lab document. The output is JSON, which is also valid YAML. */
     static String text(String lab, LabTopology topology) {
         var sites = new ArrayList<Map<String, Object>>();
         for (var site : topology.sites()) {
             sites.add(
                     Map.of(
                             "name", site.name(),
-                            "nat", site.kind().toString(),
+                            "nat", site.natType().toString(),
                             "subnet", site.subnet().toString()));
         }
         var nodes = new ArrayList<Map<String, Object>>();
@@ -255,45 +273,46 @@ final class LabDocument {
         }
     }
 
-    private void only(YamlField mapping, Set<String> known) {
-        var others = noted(() -> mapping.others(known));
+    private void allowOnly(YamlField mapping, Set<String> known) {
+        var others = tryParse(() -> mapping.unknownFields(known));
         if (others != null) {
             others.forEach(fault -> errors.add(fault.error()));
         }
     }
 
-    private void each(YamlField spec, String name, Consumer<YamlField> entry) {
-        var entries = noted(() -> items(spec.find(name)));
+    private void forEachEntry(YamlField spec, String name, Consumer<YamlField> entry) {
+        var entries = tryParse(() -> items(spec.find(name)));
         if (entries != null) {
             entries.forEach(entry);
         }
     }
 
-    private static Nat nat(@Nullable YamlField field) throws ManifestFault {
+    private static NatType nat(@Nullable YamlField field) throws ManifestException {
         if (field == null) {
-            return Nat.NONE;
+            return NatType.NONE;
         }
-        var word = field.isText() ? field.text() : String.valueOf(field.flag());
-        for (var kind : Nat.values()) {
-            if (kind.toString().equals(word)) {
+        var value = field.isText() ? field.text() : String.valueOf(field.flag());
+        for (var kind : NatType.values()) {
+            if (kind.toString().equals(value)) {
                 return kind;
             }
         }
         throw field.fault(
-                "'%s' is not a valid NAT type".formatted(word), "use one of " + List.of(Nat.values()));
+                "'%s' is not a valid NAT type".formatted(value),
+                "use one of " + List.of(NatType.values()));
     }
 
-    private static List<YamlField> items(@Nullable YamlField list) throws ManifestFault {
+    private static List<YamlField> items(@Nullable YamlField list) throws ManifestException {
         return list == null ? List.of() : list.items();
     }
 
     private void problem(YamlField entry, String field, String problem, String fix) {
-        noted(() -> {
+        tryParse(() -> {
             throw entry.get(field, fix).fault(problem, fix);
         });
     }
 
-    private static String name(YamlField field) throws ManifestFault {
+    private static String name(YamlField field) throws ManifestException {
         var text = field.text();
         if (!NAME.matcher(text).matches()) {
             throw field.fault(
@@ -303,16 +322,16 @@ final class LabDocument {
         return text;
     }
 
-    private static IpAddress address(YamlField field) throws ManifestFault {
-        return Literals.address(new Located<>(field.text(), field.place()));
+    private static IpAddress address(YamlField field) throws ManifestException {
+        return ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
     }
 
-    private static String exactly(YamlField document, String name, String wanted)
-            throws ManifestFault {
-        var field = document.get(name, name + ": " + wanted);
-        if (!field.text().equals(wanted)) {
-            throw field.fault("'" + field.text() + "' is not supported", "use " + wanted);
+    private static String requireValue(YamlField document, String name, String expected)
+            throws ManifestException {
+        var field = document.get(name, name + ": " + expected);
+        if (!field.text().equals(expected)) {
+            throw field.fault("'" + field.text() + "' is not supported", "use " + expected);
         }
-        return wanted;
+        return expected;
     }
 }

@@ -7,7 +7,8 @@ import io.selvedge.cli.support.ExitCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a lab operation fails. The message gives the cause and, where possible, the next step.
+ * Thrown when a lab operation fails. The message gives the cause and, where possible, the next
+ * step.
  */
 public final class LabException extends CommandException {
     public LabException(String message) {

@@ -13,28 +13,30 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a real kubelet and containerd on each lab host. Selvedge is {@linkplain ChartInstall installed} from its container images. The kubelets start the cloud pod, which contains the operator, then the agent pods that the operator creates, and the lab's test pods. The agents join with their service account tokens.
+ * Runs a real kubelet and containerd on each lab host. Selvedge is {@linkplain HelmInstaller
+ * installed} from its container images. The kubelets start the cloud pod, which contains the
+ * operator, then the agent pods that the operator creates, and the lab's test pods. The agents join
+ * with their service account tokens.
  */
 record LabKubelets(LabPaths paths, Lab lab) {
 
     private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
 
-    /**
-     * Returns whether the lab runs real kubelets.
-     */
-    static boolean areIn(LabPaths paths) {
+    /** Returns whether the lab runs real kubelets. */
+    static boolean isEnabled(LabPaths paths) {
         return Files.exists(paths.root().resolve("images.tar"));
     }
 
     /**
-     * Boots all hosts, and waits until they have loaded the container images and their kubelets have reported to the API server. Selvedge is not yet installed on any host.
+     * Boots all hosts, and waits until they have loaded the container images and their kubelets
+     * have reported to the API server. Selvedge is not yet installed on any host.
      */
     void up() throws IOException {
-        Exec.must(script(), "image", paths.root().toString());
+        Exec.runOrThrow(script(), "image", paths.root().toString());
         var kubernetes = LabKubernetes.of(paths, lab.fabric());
-        kubernetes.expectKubelets(lab);
+        kubernetes.prepareForKubelets(lab);
         for (var node : lab.fabric().members().keySet()) {
-            List.of(paths.enrolment(node), paths.data(node), paths.authority(node))
+            List.of(paths.enrollment(node), paths.data(node), paths.authority(node))
                     .forEach(Lab::delete);
             boot(node);
         }
@@ -59,7 +61,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
                         "up",
                         paths.root().toString(),
                         node,
-                        lab.machine(node).address().toString(),
+                        lab.host(node).address().toString(),
                         LabKubernetes.programs("kubelet").path("kubelet"));
         new ProcessBuilder(paths.netns(node).enter(command))
                 .redirectInput(new File("/dev/null"))
@@ -69,11 +71,12 @@ record LabKubelets(LabPaths paths, Lab lab) {
     }
 
     /**
-     * Starts the lab's test pods through the kubelets, and registers each pod's network namespace under the name that the lab uses for it.
+     * Starts the lab's test pods through the kubelets, and registers each pod's network namespace
+     * under the name that the lab uses for it.
      */
-    void pods(Duration patience) {
+    void pods(Duration timeout) {
         for (var pod : lab.topology().pods()) {
-            Exec.must(
+            Exec.runOrThrow(
                     lab.kubectl(List.of("apply", "-f", "-")),
 """
 apiVersion: v1
@@ -88,12 +91,12 @@ spec:
         }
         for (var pod : lab.topology().pods()) {
             var netns = paths.netns(pod.name()).name();
-            if (!Await.until(patience, () -> processOf(netns).isPresent())) {
+            if (!Await.until(timeout, () -> processOf(netns).isPresent())) {
                 throw new LabException(
                         "pod %s is not running after %d s%n%s%s"
                                 .formatted(
                                         pod.name(),
-                                        patience.toSeconds(),
+                                        timeout.toSeconds(),
                                         Exec.run(
                                                         lab.kubectl(
                                                                 List.of(
@@ -103,15 +106,15 @@ spec:
                                                                         "--field-selector=type=Warning")),
                                                         "")
                                                 .out(),
-                                        LabBuilder.logs(lab)));
+                                        LabBuilder.unhealthyNodeLogs(lab)));
             }
-            Exec.must(
+            Exec.runOrThrow(
                     "ip",
                     "netns",
                     "attach",
                     netns,
                     Long.toString(processOf(netns).orElseThrow().pid()));
-            new Pods(paths).serve(pod.name());
+            new LabPods(paths).startServers(pod.name());
         }
     }
 
@@ -126,10 +129,11 @@ spec:
     }
 
     /**
-     * Returns the log file of the most recent Selvedge container on a host, or null if no such container has run yet.
+     * Returns the log file of the most recent Selvedge container on a host, or null if no such
+     * container has run yet.
      */
-    static @Nullable Path lastLog(Path machine) throws IOException {
-        var pods = machine.resolve("pods");
+    static @Nullable Path lastLog(Path hostDirectory) throws IOException {
+        var pods = hostDirectory.resolve("pods");
         if (Files.notExists(pods)) {
             return null;
         }
@@ -143,8 +147,8 @@ spec:
     /**
      * Cleans up after the kubelets. Call this method after all processes of the lab have exited.
      */
-    static void tidy(LabPaths paths) {
-        if (areIn(paths)) {
+    static void cleanUp(LabPaths paths) {
+        if (isEnabled(paths)) {
             Exec.run(List.of(script(), "tidy", paths.root().toString()), "");
         }
     }

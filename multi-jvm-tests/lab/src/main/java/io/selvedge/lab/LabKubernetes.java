@@ -4,9 +4,9 @@ package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.manifest.ManifestObject;
-import io.selvedge.lab.kubernetes.ClusterFolder;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
-import io.selvedge.lab.kubernetes.KubernetesPrograms;
+import io.selvedge.lab.kubernetes.ControlPlaneFiles;
+import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,17 +19,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Runs the Kubernetes API server and etcd of a lab in the network namespace of the authority node. Like all processes in the lab's namespaces, they are killed when the lab is removed.
+ * Runs the Kubernetes API server and etcd of a lab in the network namespace of the authority node.
+ * Like all processes in the lab's namespaces, they are killed when the lab is removed.
  */
 final class LabKubernetes {
     static final int PORT = 6443;
     private static final int ETCD_PORT = 2379;
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
-    /**
-     * The custom resource kinds that the Selvedge Helm chart installs.
-     */
-    static final Set<String> OURS = Set.of("Fabric", "Community", "Cluster");
+    /** The custom resource kinds that the Selvedge Helm chart installs. */
+    static final Set<String> SELVEDGE_KINDS = Set.of("Fabric", "Community", "Cluster");
 
     private final ControlPlaneCommands commands;
     private final Netns netns;
@@ -38,43 +37,49 @@ final class LabKubernetes {
     private LabKubernetes(LabPaths paths, String node) {
         this.commands =
                 new ControlPlaneCommands(
-                        programs(), new ClusterFolder(paths.kubernetes(), PORT), ETCD_PORT);
+                        programs(), new ControlPlaneFiles(paths.kubernetes(), PORT), ETCD_PORT);
         this.netns = paths.netns(node);
         this.ranges = paths.kubernetes().resolve("service-cidrs");
     }
 
     /**
      * Returns the Kubernetes control plane of a lab.
+     *
      * @throws LabException if the lab was created without Kubernetes
      */
-    static LabKubernetes of(LabPaths paths, Fabric fabric) {
+    static LabKubernetes of(LabPaths paths, LabFabric fabric) {
         if (Files.notExists(paths.kubernetes())) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    ("lab '%s' has no Kubernetes API server and reads its manifests" + " from %s; create a lab that has one with 'selvedge lab up" + " --kubernetes'")
+                    ("lab '%s' has no Kubernetes API server and reads its manifests"
+                                    + " from %s; create a lab that has one with 'selvedge lab up"
+                                    + " --kubernetes'")
                             .formatted(paths.lab(), paths.intent()));
         }
         return new LabKubernetes(paths, fabric.authority());
     }
 
     /**
-     * Starts the API server, applies the lab's manifests, and creates credentials for the authority node.
-     * @param bare whether to leave Selvedge uninstalled and apply only the manifests that do not use its custom resources
+     * Starts the API server, applies the lab's manifests, and creates credentials for the authority
+     * node.
+     *
+     * @param bare whether to leave Selvedge uninstalled and apply only the manifests that do not
+     *     use its custom resources
      */
     static void up(LabPaths paths, String node, boolean bare) {
         try {
-            ClusterFolder.create(paths.kubernetes(), PORT);
+            ControlPlaneFiles.create(paths.kubernetes(), PORT);
             var kubernetes = new LabKubernetes(paths, node);
-            var ranges = FolderEnroller.intent(paths).fabric().serviceCidrs();
+            var ranges = OfflineLabEnroller.intent(paths).fabric().serviceCidrs();
             if (!ranges.isEmpty() && ranges.first().isV6() != ranges.last().isV6()) {
                 Files.writeString(kubernetes.ranges, ranges.first() + "," + ranges.last());
             }
             kubernetes.start();
-            kubernetes.begin(paths);
+            kubernetes.initialize(paths);
             if (bare) {
-                kubernetes.apply(paths, kind -> !OURS.contains(kind));
+                kubernetes.apply(paths, kind -> !SELVEDGE_KINDS.contains(kind));
             } else {
-                kubernetes.fill(paths);
+                kubernetes.installSelvedge(paths);
             }
         } catch (IOException failed) {
             throw new LabException("failed to start Kubernetes: " + failed.getMessage(), failed);
@@ -82,7 +87,8 @@ final class LabKubernetes {
     }
 
     /**
-     * Starts or restarts the API server and etcd. Returns immediately; the API server responds within seconds.
+     * Starts or restarts the API server and etcd. Returns immediately; the API server responds
+     * within seconds.
      */
     void start() throws IOException {
         start(commands.etcd());
@@ -95,33 +101,34 @@ final class LabKubernetes {
     }
 
     /**
-     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the enrollment of all nodes except the authority, so that the agents have to join.
+     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the
+     * enrollment of all nodes except the authority, so that the agents have to join.
      */
-    void operate(LabPaths paths, Lab lab) throws IOException {
-        expectKubelets(lab);
-        must("apply", "-f", checkout().resolve("deploy/chart/operator").toString());
-        must(
+    void enableOperator(LabPaths paths, Lab lab) throws IOException {
+        prepareForKubelets(lab);
+        runKubectl("apply", "-f", checkout().resolve("deploy/chart/operator").toString());
+        runKubectl(
                 "patch",
-                must("get", "fabrics", "-o", "name").strip(),
+                runKubectl("get", "fabrics", "-o", "name").strip(),
                 "--type=merge",
                 "-p",
                 "spec: { workloads: { image: selvedge-edge } }");
         for (var node : lab.fabric().members().keySet()) {
             if (!node.equals(lab.fabric().authority())) {
-                Lab.delete(paths.enrolment(node));
+                Lab.delete(paths.enrollment(node));
             }
         }
     }
 
-    void expectKubelets(Lab lab) throws IOException {
+    void prepareForKubelets(Lab lab) throws IOException {
         startControllers();
         for (var node : lab.fabric().members().keySet()) {
-            commands.cluster().writeKubelet(node, lab.machine(lab.fabric().authority()).address());
+            commands.cluster().writeKubelet(node, lab.host(lab.fabric().authority()).address());
         }
     }
 
     void awaitKubelets() {
-        must(
+        runKubectl(
                 "wait",
                 "nodes",
                 "--all",
@@ -129,27 +136,25 @@ final class LabKubernetes {
                 "--timeout=3m");
     }
 
-    void awaitOperator(Duration patience) {
-        must(
+    void awaitOperator(Duration timeout) {
+        runKubectl(
                 "wait",
                 "configmap/operator",
                 "--namespace=selvedge",
                 "--for=jsonpath={.data.state}=all pods are as wanted",
-                "--timeout=%ds".formatted(patience.toSeconds()));
+                "--timeout=%ds".formatted(timeout.toSeconds()));
     }
 
     private void startControllers() throws IOException {
         start(commands.controllers());
         start(commands.scheduler());
-        var account = kubectl(List.of("get", "serviceaccount", "default"));
-        if (!Await.until(PATIENCE, () -> Exec.run(account, "").code() == 0)) {
-            Exec.must(account, "");
+        var getServiceAccount = kubectl(List.of("get", "serviceaccount", "default"));
+        if (!Await.until(START_TIMEOUT, () -> Exec.run(getServiceAccount, "").code() == 0)) {
+            Exec.runOrThrow(getServiceAccount, "");
         }
     }
 
-    /**
-     * Kills the API server and etcd to simulate a crash. The data in etcd is preserved.
-     */
+    /** Kills the API server and etcd to simulate a crash. The data in etcd is preserved. */
     void kill() throws IOException {
         for (var command : List.of(commands.apiServer(), commands.etcd())) {
             long pid = Long.parseLong(Files.readString(file(command, ".pid")));
@@ -160,59 +165,58 @@ final class LabKubernetes {
         }
     }
 
-    /**
-     * Returns the command line that runs kubectl as cluster administrator.
-     */
+    /** Returns the command line that runs kubectl as cluster administrator. */
     List<String> kubectl(List<String> arguments) {
         return netns.enter(commands.kubectl(arguments));
     }
 
-    private void begin(LabPaths paths) {
+    private void initialize(LabPaths paths) {
         var ready = kubectl(List.of("get", "--raw", "/readyz"));
-        if (!Await.until(PATIENCE, () -> Exec.run(ready, "").code() == 0)) {
-            Exec.must(ready, "");
+        if (!Await.until(START_TIMEOUT, () -> Exec.run(ready, "").code() == 0)) {
+            Exec.runOrThrow(ready, "");
         }
         if (hasCalico(paths)) {
             var calico = checkout().resolve("multi-jvm-tests/kubernetes/calico.yaml").toString();
-            must("apply", "-f", calico);
-            must("wait", "--for=condition=Established", "-f", calico);
+            runKubectl("apply", "-f", calico);
+            runKubectl("wait", "--for=condition=Established", "-f", calico);
         }
     }
 
     private static boolean hasCalico(LabPaths paths) {
-        return !Manifests.read(paths.intent()).names("IPPool").isEmpty();
+        return !LabManifests.read(paths.intent()).names("IPPool").isEmpty();
     }
 
     /**
-     * Applies each of the lab's manifest files in which all objects have a kind that the predicate accepts.
+     * Applies each of the lab's manifest files in which all objects have a kind that the predicate
+     * accepts.
      */
     void apply(LabPaths paths, Predicate<String> kinds) {
-        Manifests.read(paths.intent())
+        LabManifests.read(paths.intent())
                 .files()
                 .forEach((file, objects) -> {
                     if (objects.stream().map(ManifestObject::kind).allMatch(kinds)) {
-                        must("apply", "-f", file.toString());
+                        runKubectl("apply", "-f", file.toString());
                     }
                 });
     }
 
-    private void fill(LabPaths paths) throws IOException {
+    private void installSelvedge(LabPaths paths) throws IOException {
         var deploy = checkout().resolve("deploy/chart");
-        must("apply", "-f", deploy.resolve("crds").toString());
-        must("apply", "-f", deploy.resolve("rbac").toString());
+        runKubectl("apply", "-f", deploy.resolve("crds").toString());
+        runKubectl("apply", "-f", deploy.resolve("rbac").toString());
         if (hasCalico(paths)) {
-            must("apply", "-f", deploy.resolve("operator/calico.yaml").toString());
+            runKubectl("apply", "-f", deploy.resolve("operator/calico.yaml").toString());
         }
-        must("wait", "--for=condition=Established", "crd", "--all");
-        must("apply", "-f", deploy.resolve("admission").toString());
-        must("apply", "-f", paths.intent().toString());
-        var longer = "--duration=%dh".formatted(Duration.ofDays(365).toHours());
-        var token = must("create", "token", "cloud", "--namespace=selvedge", longer);
-        commands.cluster().writeBearer(LabPaths.CLOUD, token.strip());
+        runKubectl("wait", "--for=condition=Established", "crd", "--all");
+        runKubectl("apply", "-f", deploy.resolve("admission").toString());
+        runKubectl("apply", "-f", paths.intent().toString());
+        var durationFlag = "--duration=%dh".formatted(Duration.ofDays(365).toHours());
+        var token = runKubectl("create", "token", "cloud", "--namespace=selvedge", durationFlag);
+        commands.cluster().writeBearer(LabPaths.CLOUD_USER, token.strip());
     }
 
-    String must(String... arguments) {
-        return Exec.must(kubectl(List.of(arguments)), "");
+    String runKubectl(String... arguments) {
+        return Exec.runOrThrow(kubectl(List.of(arguments)), "");
     }
 
     private void start(List<String> command) throws IOException {
@@ -221,7 +225,7 @@ final class LabKubernetes {
         var log = file(command, ".log");
         var process =
                 new ProcessBuilder(netns.enter(detached))
-                        .directory(commands.cluster().folder().toFile())
+                        .directory(commands.cluster().directory().toFile())
                         .redirectInput(new File("/dev/null"))
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                         .redirectErrorStream(true)
@@ -233,11 +237,11 @@ final class LabKubernetes {
         return commands.cluster().path(Path.of(command.getFirst()).getFileName() + suffix);
     }
 
-    static KubernetesPrograms programs(String... more) {
+    static KubernetesBinaries programs(String... extraPrograms) {
         try {
-            return KubernetesPrograms.find(checkout(), more);
-        } catch (IOException | KubernetesPrograms.Unavailable none) {
-            throw new LabException("cannot run Kubernetes: " + none.getMessage(), none);
+            return KubernetesBinaries.find(checkout(), extraPrograms);
+        } catch (IOException | KubernetesBinaries.Unavailable e) {
+            throw new LabException("cannot run Kubernetes: " + e.getMessage(), e);
         }
     }
 

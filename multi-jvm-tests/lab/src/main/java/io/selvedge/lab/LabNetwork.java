@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Creates the network namespaces and veth links of a lab from its topology. Also deletes the namespaces by name and kills all processes in them.
+ * Creates the network namespaces and veth links of a lab from its topology. Also deletes the
+ * namespaces by name and kills all processes in them.
  */
 final class LabNetwork {
     private final LabPaths paths;
@@ -23,95 +24,95 @@ final class LabNetwork {
     void up() {
         var namespaces = new ArrayList<String>();
         namespaces.add(LabTopology.WAN);
-        topology.sites().forEach(site -> namespaces.add(site.box()));
+        topology.sites().forEach(site -> namespaces.add(site.gatewayName()));
         topology.nodes().forEach(node -> namespaces.add(node.name()));
-        namespaces.forEach(name -> Exec.must("ip", "netns", "add", paths.netns(name).name()));
-        var cables = new ArrayList<String>();
+        namespaces.forEach(name -> Exec.runOrThrow("ip", "netns", "add", paths.netns(name).name()));
+        var vethCommands = new ArrayList<String>();
         topology.sites()
                 .forEach(site ->
-                        cables.add(
-                                cable(
+                        vethCommands.add(
+                                vethCommand(
                                         LabTopology.WAN,
-                                        topology.towards(site),
-                                        site.box(),
+                                        topology.wanInterface(site),
+                                        site.gatewayName(),
                                         LabTopology.UPLINK)));
-        topology.nodes().forEach(node -> cables.add(cable(node)));
-        Exec.must(List.of("ip", "-batch", "-"), String.join("\n", cables) + "\n");
-        wan();
-        topology.sites().forEach(this::box);
+        topology.nodes().forEach(node -> vethCommands.add(vethCommand(node)));
+        Exec.runOrThrow(List.of("ip", "-batch", "-"), String.join("\n", vethCommands) + "\n");
+        configureWan();
+        topology.sites().forEach(this::configureGateway);
         topology.nodes().forEach(this::node);
     }
 
-    /**
-     * Creates the network namespace of a host and attaches it to the LAN of its site.
-     */
-    void plug(LabTopology.Node node) {
+    /** Creates the network namespace of a host and attaches it to the LAN of its site. */
+    void attach(LabTopology.Node node) {
         var site = topology.siteOf(node);
-        Exec.must("ip", "netns", "add", paths.netns(node.name()).name());
-        Exec.must(List.of("ip", "-batch", "-"), cable(node) + "\n");
-        paths.netns(site.box()).ip(plugged(node));
+        Exec.runOrThrow("ip", "netns", "add", paths.netns(node.name()).name());
+        Exec.runOrThrow(List.of("ip", "-batch", "-"), vethCommand(node) + "\n");
+        paths.netns(site.gatewayName()).ip(bridgeCommands(node));
         node(node);
     }
 
     /**
-     * Deletes the veth link of a host. Deleting the namespace is not enough, because the kernel keeps it for minutes while sockets of killed processes still have data to send.
+     * Deletes the veth link of a host. Deleting the namespace is not enough, because the kernel
+     * keeps it for minutes while sockets of killed processes still have data to send.
      */
-    void unplug(LabTopology.Node node) {
-        var box = paths.netns(topology.siteOf(node).box()).name();
-        Exec.run(List.of("ip", "-n", box, "link", "del", topology.port(node)), "");
+    void detach(LabTopology.Node node) {
+        var gateway = paths.netns(topology.siteOf(node).gatewayName()).name();
+        Exec.run(List.of("ip", "-n", gateway, "link", "del", topology.port(node)), "");
     }
 
-    private String cable(LabTopology.Node node) {
-        return cable(topology.siteOf(node).box(), topology.port(node), node.name(), "eth0");
+    private String vethCommand(LabTopology.Node node) {
+        return vethCommand(
+                topology.siteOf(node).gatewayName(), topology.port(node), node.name(), "eth0");
     }
 
-    /**
-     * Returns the ip(8) commands that attach a node's veth link to the bridge of its site.
-     */
-    private List<String> plugged(LabTopology.Node node) {
+    /** Returns the ip(8) commands that attach a node's veth link to the bridge of its site. */
+    private List<String> bridgeCommands(LabTopology.Node node) {
         var port = topology.port(node);
         return List.of("link set %s master lan".formatted(port), "link set %s up".formatted(port));
     }
 
-    private String cable(String one, String oneEnd, String two, String twoEnd) {
+    private String vethCommand(String one, String oneEnd, String two, String twoEnd) {
         return "link add %s netns %s type veth peer name %s netns %s"
                 .formatted(oneEnd, paths.netns(one).name(), twoEnd, paths.netns(two).name());
     }
 
-    private void wan() {
+    private void configureWan() {
         var lines = new ArrayList<>(List.of("link set lo up"));
         for (var site : topology.sites()) {
-            var uplink = topology.towards(site);
-            lines.add("address add %s/30 dev %s".formatted(topology.wanSide(site), uplink));
+            var uplink = topology.wanInterface(site);
+            lines.add("address add %s/30 dev %s".formatted(topology.routerAddress(site), uplink));
             lines.add("link set %s up".formatted(uplink));
             if (!site.nat()) {
-                lines.add("route add %s via %s".formatted(site.subnet(), topology.boxSide(site)));
+                lines.add(
+                        "route add %s via %s"
+                                .formatted(site.subnet(), topology.gatewayWanAddress(site)));
             }
         }
-        routes(paths.netns(LabTopology.WAN), lines);
+        configureRouter(paths.netns(LabTopology.WAN), lines);
     }
 
-    private void box(LabTopology.Site site) {
-        var box = paths.netns(site.box());
+    private void configureGateway(LabTopology.Site site) {
+        var gateway = paths.netns(site.gatewayName());
         var lines = new ArrayList<>(List.of("link set lo up", "link add lan type bridge"));
-        topology.nodesOf(site.name()).forEach(node -> lines.addAll(plugged(node)));
+        topology.nodesOf(site.name()).forEach(node -> lines.addAll(bridgeCommands(node)));
         lines.add("address add %s/%d dev lan".formatted(site.gateway(), site.subnet().length()));
         lines.add("link set lan up");
-        if (site.kind() == Nat.DOUBLE) {
-            carrier(site);
+        if (site.natType() == NatType.DOUBLE) {
+            addCarrierNat(site);
             lines.addAll(uplink(IpAddress.parse("192.0.0.2"), IpAddress.parse("192.0.0.1")));
         } else {
-            lines.addAll(uplink(topology.boxSide(site), topology.wanSide(site)));
+            lines.addAll(uplink(topology.gatewayWanAddress(site), topology.routerAddress(site)));
         }
 
-        routes(box, lines);
+        configureRouter(gateway, lines);
         // Bridged LAN traffic must not pass through the gateway's IP firewall.
-        box.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0");
+        gateway.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0");
         if (site.nat()) {
-            box.nft(
-                    site.kind()
+            gateway.nft(
+                    site.natType()
                             .rules(
-                                    topology.boxSide(site),
+                                    topology.gatewayWanAddress(site),
                                     topology.nodesOf(site.name()).stream()
                                             .map(LabTopology.Node::address)
                                             .toList()));
@@ -119,36 +120,42 @@ final class LabNetwork {
     }
 
     /**
-     * Inserts a carrier-grade NAT between a site's gateway and the WAN router. The carrier NAT takes over the gateway's uplink, and the gateway gets a new uplink to the carrier NAT.
+     * Inserts a carrier-grade NAT between a site's gateway and the WAN router. The carrier NAT
+     * takes over the gateway's uplink, and the gateway gets a new uplink to the carrier NAT.
      */
-    private void carrier(LabTopology.Site site) {
-        var box = paths.netns(site.box());
-        var outer = paths.netns(site.carrier());
-        Exec.must("ip", "netns", "add", outer.name());
-        box.ip(List.of("link set wan netns " + outer.name()));
-        Exec.must(
+    private void addCarrierNat(LabTopology.Site site) {
+        var gateway = paths.netns(site.gatewayName());
+        var outer = paths.netns(site.carrierNatName());
+        Exec.runOrThrow("ip", "netns", "add", outer.name());
+        gateway.ip(List.of("link set wan netns " + outer.name()));
+        Exec.runOrThrow(
                 List.of("ip", "-batch", "-"),
-                cable(site.carrier(), LabTopology.LAN, site.box(), LabTopology.UPLINK) + "\n");
+                vethCommand(
+                                site.carrierNatName(),
+                                LabTopology.LAN,
+                                site.gatewayName(),
+                                LabTopology.UPLINK)
+                        + "\n");
         var lines = new ArrayList<>(List.of("address add 192.0.0.1/30 dev lan", "link set lan up"));
-        lines.addAll(uplink(topology.boxSide(site), topology.wanSide(site)));
-        routes(outer, lines);
-        outer.nft(Nat.carrier());
-        outer.must(
+        lines.addAll(uplink(topology.gatewayWanAddress(site), topology.routerAddress(site)));
+        configureRouter(outer, lines);
+        outer.nft(NatType.carrierNatRules());
+        outer.runOrThrow(
                 "sysctl",
                 "-qw",
                 "net.netfilter.nf_conntrack_udp_timeout=30",
                 "net.netfilter.nf_conntrack_udp_timeout_stream=30");
     }
 
-    private static List<String> uplink(IpAddress own, IpAddress router) {
+    private static List<String> uplink(IpAddress local, IpAddress router) {
         return List.of(
-                "address add %s/30 dev wan".formatted(own),
+                "address add %s/30 dev wan".formatted(local),
                 "link set wan up",
                 "route add default via " + router);
     }
 
-    private void routes(Netns router, List<String> lines) {
-        router.must(
+    private void configureRouter(Netns router, List<String> lines) {
+        router.runOrThrow(
                 "sysctl",
                 "-qw",
                 "net.ipv4.ip_forward=1",
@@ -171,31 +178,31 @@ final class LabNetwork {
                                 "route add default via %s".formatted(site.gateway())));
     }
 
-    void cut(List<Cut> cuts) {
-        CutPlan.of(topology, cuts)
+    void applyCuts(List<NetworkCut> cuts) {
+        CutRuleset.of(topology, cuts)
                 .scripts()
                 .forEach((name, script) -> paths.netns(name).nft(script));
     }
 
     /**
-     * Kills every process in the lab's network namespaces and then deletes the namespaces. Idempotent.
+     * Kills every process in the lab's network namespaces and then deletes the namespaces.
+     * Idempotent.
      */
     static void down(LabPaths paths) {
-        end(Netns.startingWith(paths.namespacePrefix()));
+        destroy(Netns.startingWith(paths.namespacePrefix()));
     }
 
-    /**
-     * Kills every process in the given network namespaces and then deletes the namespaces.
-     */
-    static void end(List<Netns> namespaces) {
+    /** Kills every process in the given network namespaces and then deletes the namespaces. */
+    static void destroy(List<Netns> namespaces) {
         long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-        var left = kill(namespaces);
-        while (!left.isEmpty() && System.nanoTime() < deadline) {
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos()); // wait for the processes to exit
-            left = kill(namespaces);
+        var remaining = kill(namespaces);
+        while (!remaining.isEmpty() && System.nanoTime() < deadline) {
+            LockSupport.parkNanos(
+                    Duration.ofMillis(20).toNanos()); // wait for the processes to exit
+            remaining = kill(namespaces);
         }
-        if (!left.isEmpty()) {
-            throw new LabException("these lab processes did not exit after SIGKILL: " + left);
+        if (!remaining.isEmpty()) {
+            throw new LabException("these lab processes did not exit after SIGKILL: " + remaining);
         }
         for (var one : namespaces) {
             var _ = one.etc().toFile().delete();
@@ -204,13 +211,13 @@ final class LabNetwork {
     }
 
     private static List<Long> kill(List<Netns> namespaces) {
-        var living = new ArrayList<Long>();
+        var pids = new ArrayList<Long>();
         for (var namespace : namespaces) {
             for (long pid : namespace.pids()) {
-                living.add(pid);
+                pids.add(pid);
                 ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
             }
         }
-        return living;
+        return pids;
     }
 }

@@ -4,8 +4,8 @@ package io.selvedge.lab;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.enrollment.AuthorityFolder;
-import io.selvedge.lab.kubernetes.ClusterFolder;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The file locations and network namespace names of one lab. Paths are kept short because a Unix socket path is limited to 107 bytes. A lab name cannot contain a hyphen, so that the namespace prefix of one lab never matches the namespaces of another.
+ * The file locations and network namespace names of one lab. Paths are kept short because a Unix
+ * socket path is limited to 107 bytes. A lab name cannot contain a hyphen, so that the namespace
+ * prefix of one lab never matches the namespaces of another.
  */
 record LabPaths(Path base, String lab) {
     private static final Path BASE = Path.of("/run/selvedge-lab");
     private static final String FABRIC = "fabric.json";
 
-    /**
-     * The user name with which the authority node authenticates to the lab's API server.
-     */
-    static final String CLOUD = "cloud";
+    /** The user name with which the authority node authenticates to the lab's API server. */
+    static final String CLOUD_USER = "cloud";
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]{0,11}");
 
@@ -30,7 +30,9 @@ record LabPaths(Path base, String lab) {
         if (!NAME.matcher(lab).matches()) {
             throw new LabException(
                     ExitCode.USAGE,
-                    ("'%s' is not a valid lab name; use up to 12 lower-case letters" + " and digits, starting with a letter").formatted(lab));
+                    ("'%s' is not a valid lab name; use up to 12 lower-case letters"
+                                    + " and digits, starting with a letter")
+                            .formatted(lab));
         }
     }
 
@@ -42,17 +44,15 @@ record LabPaths(Path base, String lab) {
         return base.resolve(lab);
     }
 
-    /**
-     * Returns the names of all other running labs.
-     */
-    List<String> others() {
+    /** Returns the names of all other running labs. */
+    List<String> otherLabs() {
         try (var labs = Files.list(base)) {
             return labs.filter(each -> Files.exists(each.resolve(FABRIC)))
                     .map(each -> each.getFileName().toString())
                     .filter(each -> !each.equals(lab))
                     .sorted()
                     .toList();
-        } catch (IOException none) {
+        } catch (IOException e) {
             return List.of();
         }
     }
@@ -66,7 +66,8 @@ record LabPaths(Path base, String lab) {
     }
 
     /**
-     * Returns the file that contains the id of the process that is building the lab or running the demo in it.
+     * Returns the file that contains the id of the process that is building the lab or running the
+     * demo in it.
      */
     Path owner() {
         return root().resolve("owner");
@@ -81,43 +82,34 @@ record LabPaths(Path base, String lab) {
     }
 
     /**
-     * Returns the directory of the lab's Kubernetes control plane, which exists only if the lab has one.
+     * Returns the directory of the lab's Kubernetes control plane, which exists only if the lab has
+     * one.
      */
     Path kubernetes() {
         return root().resolve("kubernetes");
     }
 
-    /**
-     * Returns the kubeconfig with which the authority node connects to the lab's API server.
-     */
+    /** Returns the kubeconfig with which the authority node connects to the lab's API server. */
     Path kubeconfig() {
-        return new ClusterFolder(kubernetes(), 0).kubeconfig(CLOUD);
+        return new ControlPlaneFiles(kubernetes(), 0).kubeconfig(CLOUD_USER);
     }
 
-    /**
-     * Returns the directory of the offline root key, which no node uses.
-     */
+    /** Returns the directory of the offline root key, which no node uses. */
     Path offlineRoot() {
         return root().resolve("root");
     }
 
-    /**
-     * Returns the directory in which the authority stores its signing key and its state.
-     */
+    /** Returns the directory in which the authority stores its signing key and its state. */
     Path authority(String node) {
         return node(node).resolve("authority");
     }
 
-    /**
-     * Returns the directory from which the authority reads the public keys of nodes.
-     */
+    /** Returns the directory from which the authority reads the public keys of nodes. */
     Path registrations(String node) {
-        return new AuthorityFolder(authority(node)).registrations();
+        return new AuthorityDirectory(authority(node)).registrations();
     }
 
-    /**
-     * Returns the settings of the H2 journal in which the authority stores its decisions.
-     */
+    /** Returns the settings of the H2 journal in which the authority stores its decisions. */
     JournalSettings journal(String node) {
         return JournalSettings.parse(
                 "h2:" + authority(node).resolve("journal"), "", authority(node));
@@ -131,7 +123,7 @@ record LabPaths(Path base, String lab) {
         return node(node).resolve("data");
     }
 
-    Path enrolment(String node) {
+    Path enrollment(String node) {
         return node(node).resolve("enrolment");
     }
 
@@ -140,7 +132,8 @@ record LabPaths(Path base, String lab) {
     }
 
     /**
-     * Returns the file of extra JVM options for a node, which are taken from the arguments of the node's pod.
+     * Returns the file of extra JVM options for a node, which are taken from the arguments of the
+     * node's pod.
      */
     Path options(String node) {
         return node(node).resolve("pod.jvmoptions");
@@ -155,15 +148,14 @@ record LabPaths(Path base, String lab) {
     }
 
     /**
-     * Returns the resolv.conf that lists a node's upstream DNS servers. The lab does not create this file, so a node has no upstream servers by default.
+     * Returns the resolv.conf that lists a node's upstream DNS servers. The lab does not create
+     * this file, so a node has no upstream servers by default.
      */
     Path resolvConf(String node) {
         return node(node).resolve("resolv.conf");
     }
 
-    /**
-     * Returns the directory of files that replace the host's files in /etc for the lab's pods.
-     */
+    /** Returns the directory of files that replace the host's files in /etc for the lab's pods. */
     Path podsEtc() {
         return root().resolve("etc");
     }
@@ -189,7 +181,8 @@ record LabPaths(Path base, String lab) {
     }
 
     /**
-     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site gateway ({@code box-SITE}).
+     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site
+     * gateway ({@code box-SITE}).
      */
     Netns netns(String name) {
         return new Netns(namespacePrefix() + name);

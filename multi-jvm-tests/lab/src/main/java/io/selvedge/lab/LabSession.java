@@ -11,39 +11,39 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Creates a lab with its nodes and pods, and removes the lab again if creation fails or is interrupted. To handle Ctrl-C, the caller must use the session inside an {@link Interruptible}.
+ * Creates a lab with its nodes and pods, and removes the lab again if creation fails or is
+ * interrupted. To handle Ctrl-C, the caller must use the session inside an {@link InterruptGuard}.
  */
 public final class LabSession {
-    /**
-     * The default name of a lab.
-     */
+    /** The default name of a lab. */
     public static final String DEFAULT = "lab";
 
     private final LabPaths paths;
 
-    private final Progress progress;
+    private final ProgressPrinter progress;
     private Duration started = Duration.ZERO;
-    private Consumer<Lab> untouched = _ -> {};
-    private NodeConfig.Intent source = NodeConfig.Intent.FOLDER;
+    private Consumer<Lab> beforeInstall = _ -> {};
+    private NodeConfig.IntentMode source = NodeConfig.IntentMode.DIRECTORY;
 
     /**
      * Creates a session for the named lab that enrolls nodes with the production enrollment code.
      */
-    public static LabSession of(String lab, Progress progress) {
+    public static LabSession of(String lab, ProgressPrinter progress) {
         return new LabSession(new LabPaths(lab), progress);
     }
 
-    LabSession(LabPaths paths, Progress progress) {
+    LabSession(LabPaths paths, ProgressPrinter progress) {
         this.paths = paths;
 
         this.progress = progress;
     }
 
     /**
-     * Makes {@link #up} store the manifests in a Kubernetes API server, from which the authority reads them.
+     * Makes {@link #up} store the manifests in a Kubernetes API server, from which the authority
+     * reads them.
      */
     public LabSession withKubernetes() {
-        source = NodeConfig.Intent.KUBERNETES;
+        source = NodeConfig.IntentMode.KUBERNETES;
         return this;
     }
 
@@ -51,24 +51,26 @@ public final class LabSession {
      * Makes {@link #up} use a Kubernetes API server and let the operator deploy the nodes as pods.
      */
     public LabSession withOperator() {
-        source = NodeConfig.Intent.OPERATOR;
+        source = NodeConfig.IntentMode.OPERATOR;
         return this;
     }
 
     /**
-     * Makes {@link #up} run the nodes and pods with real kubelets. Blocks while the kubelet and Helm binaries are built, if they are missing.
+     * Makes {@link #up} run the nodes and pods with real kubelets. Blocks while the kubelet and
+     * Helm binaries are built, if they are missing.
      */
     public LabSession withKubelets() {
         LabKubernetes.programs("kubelet", "helm3", "helm4");
-        source = NodeConfig.Intent.KUBELETS;
+        source = NodeConfig.IntentMode.KUBELETS;
         return this;
     }
 
     /**
-     * Sets a callback that {@link #up} invokes after the lab's hosts are created and before Selvedge runs on any of them.
+     * Sets a callback that {@link #up} invokes after the lab's hosts are created and before
+     * Selvedge runs on any of them.
      */
-    public LabSession showingUntouched(Consumer<Lab> look) {
-        untouched = look;
+    public LabSession withBeforeInstall(Consumer<Lab> callback) {
+        beforeInstall = callback;
         return this;
     }
 
@@ -76,21 +78,23 @@ public final class LabSession {
         return source.isKubernetes();
     }
 
-/**
-     * Creates the lab, starts its nodes and creates its pods. Does not wait for the nodes to become healthy. If a step fails, the lab is removed again.
+    /**
+     * Creates the lab, starts its nodes and creates its pods. Does not wait for the nodes to become
+     * healthy. If a step fails, the lab is removed again.
+     *
      * @param manifests the directory that contains the manifests and the Lab document
-     * @param patience the longest time to wait for a node to accept pods
+     * @param timeout the longest time to wait for a node to accept pods
      */
-    public Lab up(Path manifests, Cuts cuts, Duration patience) {
-        var read = Manifests.read(manifests);
+    public Lab up(Path manifests, InitialCuts cuts, Duration timeout) {
+        var read = LabManifests.read(manifests);
         read.topology();
         LabBuilder.claim(paths);
         boolean done = false;
         try {
             var builder = new LabBuilder(paths, read, source, progress);
-            var lab = builder.build(cuts, untouched);
+            var lab = builder.build(cuts, beforeInstall);
             started = progress.elapsed();
-            builder.pods(lab, patience);
+            builder.pods(lab, timeout);
             done = true;
             return lab;
         } finally {
@@ -100,46 +104,41 @@ public final class LabSession {
         }
     }
 
-    /**
-     * Opens the lab, which must already be running.
-     */
+    /** Opens the lab, which must already be running. */
     public Lab open() {
         return Lab.open(paths);
     }
 
-    /**
-     * Selects the network cuts to apply before the first node starts.
-     */
+    /** Selects the network cuts to apply before the first node starts. */
     @FunctionalInterface
-    public interface Cuts {
-        Collection<Cut> of(LabTopology topology, Fabric fabric);
+    public interface InitialCuts {
+        Collection<NetworkCut> of(LabTopology topology, LabFabric fabric);
     }
 
     /**
-     * Removes the lab, even if the current thread has been interrupted. The interrupt flag is preserved.
+     * Removes the lab, even if the current thread has been interrupted. The interrupt flag is
+     * preserved.
      */
     public void down() {
-        Interruptible.tidy(() -> Lab.down(paths));
+        InterruptGuard.runCleanup(() -> Lab.down(paths));
     }
 
-    /**
-     * Returns whether the named lab has been created.
-     */
+    /** Returns whether the named lab has been created. */
     public static boolean isUp(String lab) {
         return Files.exists(new LabPaths(lab).fabric());
     }
 
-    /**
-     * Returns the control socket of the authority node in the named lab.
-     */
+    /** Returns the control socket of the authority node in the named lab. */
     public static Path authoritySocket(String lab) {
         var paths = new LabPaths(lab);
         return paths.socket(
-                Fabric.authorityIn(paths.fabric()).orElseGet(() -> Lab.fabric(paths).authority()));
+                LabFabric.readAuthority(paths.fabric())
+                        .orElseGet(() -> Lab.fabric(paths).authority()));
     }
 
     /**
-     * Returns the control socket of a node in the named lab, or empty if there is no such lab or node.
+     * Returns the control socket of a node in the named lab, or empty if there is no such lab or
+     * node.
      */
     public static Optional<Path> socket(String lab, String node) {
         var paths = new LabPaths(lab);
@@ -148,36 +147,34 @@ public final class LabSession {
                 : Optional.empty();
     }
 
-    /**
-     * Returns the configuration file of the authority node in the named lab.
-     */
+    /** Returns the configuration file of the authority node in the named lab. */
     public static Path authorityConfig(String lab) {
         var paths = new LabPaths(lab);
         return paths.config(Lab.fabric(paths).authority());
     }
 
     /**
-     * Returns the name of the lab's authority node, or empty if this process already runs in that node's network namespace.
+     * Returns the name of the lab's authority node, or empty if this process already runs in that
+     * node's network namespace.
      */
-    public static Optional<String> authorityElsewhere(String lab) {
+    public static Optional<String> authorityIfOutside(String lab) {
         var paths = new LabPaths(lab);
         return Optional.of(Lab.fabric(paths).authority())
-                .filter(node -> !paths.netns(node).isOurs());
+                .filter(node -> !paths.netns(node).isCurrent());
     }
 
-    /**
-     * Gives up this process's ownership of the lab, so that other processes may remove the lab.
-     */
+    /** Gives up this process's ownership of the lab, so that other processes may remove the lab. */
     public void release() {
         try {
             Files.deleteIfExists(paths.owner());
-        } catch (IOException gone) {
-            throw new LabException("failed to remove " + paths.owner() + ": " + gone, gone);
+        } catch (IOException e) {
+            throw new LabException("failed to remove " + paths.owner() + ": " + e, e);
         }
     }
 
     /**
-     * Returns whether any file or network namespace of this lab exists, even if the lab is only partly built.
+     * Returns whether any file or network namespace of this lab exists, even if the lab is only
+     * partly built.
      */
     public boolean exists() {
         return Files.exists(paths.root()) || !Netns.startingWith(paths.namespacePrefix()).isEmpty();
@@ -187,22 +184,18 @@ public final class LabSession {
         return isOwned(paths);
     }
 
-    /**
-     * Returns the time since {@link #up} started the nodes.
-     */
+    /** Returns the time since {@link #up} started the nodes. */
     public Duration sinceStart() {
         return progress.elapsed().minus(started);
     }
 
-    /**
-     * Returns whether another live process is building this lab or running the demo in it.
-     */
+    /** Returns whether another live process is building this lab or running the demo in it. */
     static boolean isOwned(LabPaths paths) {
         try {
             long pid = Long.parseLong(Files.readString(paths.owner()).strip());
             return pid != ProcessHandle.current().pid()
                     && ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent();
-        } catch (IOException | NumberFormatException none) {
+        } catch (IOException | NumberFormatException e) {
             return false;
         }
     }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record LabStatus(
         String lab,
-        Fabric fabric,
-        Map<String, @Nullable NodeAnswer> nodes,
+        LabFabric fabric,
+        Map<String, @Nullable NodeStatusReply> nodes,
         SortedMap<String, String> pods,
-        SortedSet<Cut> cuts,
+        SortedSet<NetworkCut> cuts,
         long clearTextPackets) {
 
     static LabStatus of(Lab lab) {
@@ -36,9 +36,7 @@ public record LabStatus(
                 ClearTextCounters.total(lab.counters().read()));
     }
 
-    /**
-     * Returns the lab status as the JSON document described in {@code docs/commands.md}.
-     */
+    /** Returns the lab status as the JSON document described in {@code docs/commands.md}. */
     public Map<String, Object> document() {
         var documents = new ArrayList<Map<String, Object>>();
         nodes.forEach(
@@ -47,7 +45,7 @@ public record LabStatus(
         all.put("lab", lab);
         all.put("nodes", documents);
         all.put("pods", pods);
-        all.put("cuts", cuts.stream().map(Cut::toString).toList());
+        all.put("cuts", cuts.stream().map(NetworkCut::toString).toList());
         all.put("clearTextPackets", clearTextPackets);
         return all;
     }
@@ -65,7 +63,8 @@ public record LabStatus(
     }
 
     /**
-     * Formats the lab status as text. Counts of rejected messages and dropped packets are shown only if a node is unhealthy, because some are normal while a fabric starts.
+     * Formats the lab status as text. Counts of rejected messages and dropped packets are shown
+     * only if a node is unhealthy, because some are normal while a fabric starts.
      */
     public String table() {
         var table = new Table("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");
@@ -81,31 +80,39 @@ public record LabStatus(
         });
         var addresses = new Table("POD", "ADDRESS");
         pods.forEach(addresses::row);
-        boolean well = nodes.values().stream().allMatch(each -> each != null && each.isWell());
-        return table + (pods.isEmpty() ? "" : "\n" + addresses + "\n") + faults() + (well ? "" : counts("messages rejected", NodeAnswer::refusals)) + (well ? "" : counts("packets dropped", NodeAnswer::drops)) + (cuts.isEmpty() ? "" : "network cuts: " + listed(cuts) + "\n") + "clear-text packets: " + clearTextPackets + "\n";
+        boolean allHealthy =
+                nodes.values().stream().allMatch(each -> each != null && each.isHealthy());
+        return table
+                + (pods.isEmpty() ? "" : "\n" + addresses + "\n")
+                + faults()
+                + (allHealthy ? "" : counts("messages rejected", NodeStatusReply::rejections))
+                + (allHealthy ? "" : counts("packets dropped", NodeStatusReply::drops))
+                + (cuts.isEmpty() ? "" : "network cuts: " + formatCuts(cuts) + "\n")
+                + "clear-text packets: "
+                + clearTextPackets
+                + "\n";
     }
 
-    static String listed(SortedSet<Cut> cuts) {
-        return cuts.stream().map(Cut::toString).collect(Collectors.joining("; "));
+    static String formatCuts(SortedSet<NetworkCut> cuts) {
+        return cuts.stream().map(NetworkCut::toString).collect(Collectors.joining("; "));
     }
 
-    /**
-     * Returns one line for each fault of a node and for each tunnel that does not pass traffic.
-     */
+    /** Returns one line for each fault of a node and for each tunnel that does not pass traffic. */
     private String faults() {
         var lines = new StringBuilder();
         nodes.forEach((name, status) -> {
             if (status != null) {
                 status.faults()
-                        .forEach((part, says) ->
-                                lines.append("%s: %s: %s\n".formatted(name, part, says)));
+                        .forEach((component, message) ->
+                                lines.append("%s: %s: %s\n".formatted(name, component, message)));
                 for (var tunnel : status.tunnels()) {
                     if (!tunnel.fault().isEmpty()) {
                         lines.append(
                                 "%s to %s: %s\n".formatted(name, tunnel.peer(), tunnel.fault()));
                     } else if (tunnel.health().equals("down")) {
                         lines.append(
-                                ("%s to %s: health probes are failing; diagnosis in" + " progress\n")
+                                ("%s to %s: health probes are failing; diagnosis in"
+                                                + " progress\n")
                                         .formatted(name, tunnel.peer()));
                     }
                 }
@@ -114,10 +121,8 @@ public record LabStatus(
         return lines.toString();
     }
 
-    /**
-     * Returns one line for each node on which one of the selected counters is not zero.
-     */
-    private String counts(String what, Function<NodeAnswer, SortedMap<String, Long>> count) {
+    /** Returns one line for each node on which one of the selected counters is not zero. */
+    private String counts(String label, Function<NodeStatusReply, SortedMap<String, Long>> count) {
         var lines = new StringBuilder();
         nodes.forEach((name, status) -> {
             var counts =
@@ -128,18 +133,19 @@ public record LabStatus(
                                     .map(each -> each.getValue() + " " + each.getKey())
                                     .collect(Collectors.joining(", "));
             if (!counts.isEmpty()) {
-                lines.append("%s by %s: %s\n".formatted(what, name, counts));
+                lines.append("%s by %s: %s\n".formatted(label, name, counts));
             }
         });
         return lines.toString();
     }
 
-    private static String tunnels(NodeAnswer status) {
+    private static String tunnels(NodeStatusReply status) {
         return status.tunnels().stream()
                 .map(tunnel ->
                         switch (tunnel.health()) {
-                            case "healthy" -> tunnel.peer() + " " + tunnel.way();
-                            case "degraded" -> tunnel.peer() + " " + tunnel.way() + " (degraded)";
+                            case "healthy" -> tunnel.peer() + " " + tunnel.describePath();
+                            case "degraded" ->
+                                    tunnel.peer() + " " + tunnel.describePath() + " (degraded)";
                             default -> tunnel.peer() + " " + tunnel.health();
                         })
                 .collect(Collectors.joining(", "));

@@ -11,16 +11,17 @@ import java.util.NoSuchElementException;
 import java.util.stream.LongStream;
 
 /**
- * The network layout of a lab: sites that each connect through a gateway to one WAN router, nodes on the sites' LANs, and pods on the nodes. The layout is validated when the Lab document is parsed.
+ * The network layout of a lab: sites that each connect through a gateway to one WAN router, nodes
+ * on the sites' LANs, and pods on the nodes. The layout is validated when the Lab document is
+ * parsed.
  */
 public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
-    /**
-     * The namespace name of the WAN router, which connects all sites.
-     */
+    /** The namespace name of the WAN router, which connects all sites. */
     static final String WAN = "wan";
 
     /**
-     * The name of the uplink interface on a site gateway. The gateway's other interface is {@link #LAN}.
+     * The name of the uplink interface on a site gateway. The gateway's other interface is {@link
+     * #LAN}.
      */
     static final String UPLINK = "wan";
 
@@ -34,14 +35,13 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
 
     /**
      * A lab site, which consists of a LAN and its gateway.
-     * @param kind the type of NAT that the gateway performs, if any
+     *
+     * @param natType the type of NAT that the gateway performs, if any
      */
-    public record Site(String name, Nat kind, Cidr subnet) {
-        /**
-         * Returns whether the site is behind NAT. Otherwise its subnet is publicly routed.
-         */
+    public record Site(String name, NatType natType, Cidr subnet) {
+        /** Returns whether the site is behind NAT. Otherwise its subnet is publicly routed. */
         public boolean nat() {
-            return kind != Nat.NONE;
+            return natType != NatType.NONE;
         }
 
         IpAddress gateway() {
@@ -49,28 +49,23 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         }
 
         /**
-         * Returns the namespace name of the outer NAT gateway, which exists only for sites with double NAT.
+         * Returns the namespace name of the outer NAT gateway, which exists only for sites with
+         * double NAT.
          */
-        String carrier() {
-            return box() + "-outer";
+        String carrierNatName() {
+            return gatewayName() + "-outer";
         }
 
-        /**
-         * Returns the namespace name of the site's gateway.
-         */
-        String box() {
+        /** Returns the namespace name of the site's gateway. */
+        String gatewayName() {
             return "box-" + name;
         }
     }
 
-    /**
-     * A lab host on the LAN of a site.
-     */
+    /** A lab host on the LAN of a site. */
     public record Node(String name, String site, IpAddress address) {}
 
-    /**
-     * A test pod and the lab node that it runs on.
-     */
+    /** A test pod and the lab node that it runs on. */
     public record Pod(String name, String node) {}
 
     public Site site(String name) {
@@ -116,22 +111,22 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         return site(node.site());
     }
 
-    /**
-     * Returns the name of the WAN router's interface that leads to a site.
-     */
-    String towards(Site site) {
+    /** Returns the name of the WAN router's interface that leads to a site. */
+    String wanInterface(Site site) {
         return "s" + (sites.indexOf(site) + 1);
     }
 
     /**
-     * Returns the name of a node's port on its site's bridge. The name is derived from the node's address, so it does not change when other nodes are added or removed.
+     * Returns the name of a node's port on its site's bridge. The name is derived from the node's
+     * address, so it does not change when other nodes are added or removed.
      */
     String port(Node node) {
         return "p" + siteOf(node).subnet().index(node.address());
     }
 
     /**
-     * Returns a copy of the topology with a new host at the first free address of a site, and one pod on that host.
+     * Returns a copy of the topology with a new host at the first free address of a site, and one
+     * pod on that host.
      */
     LabTopology with(String name, String site) {
         if (!hasSite(site)) {
@@ -147,10 +142,15 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         }
         var pod = name + "-a";
         for (var one : List.of(name, pod)) {
-            var against = LabDocument.against(one, nodes, pods);
-            if (against != null) {
+            var nameProblem = LabDocument.nameProblem(one, nodes, pods);
+            if (nameProblem != null) {
                 throw new LabException(
-                        against + "; choose another name" + (hasNode(name) ? ", or remove the existing node: selvedge lab remove " + name : ""));
+                        nameProblem
+                                + "; choose another name"
+                                + (hasNode(name)
+                                        ? ", or remove the existing node: selvedge lab remove "
+                                                + name
+                                        : ""));
             }
         }
         var moreNodes = new ArrayList<>(nodes);
@@ -167,12 +167,11 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
                 .mapToObj(site.subnet()::address)
                 .filter(address -> !taken.contains(address))
                 .findFirst()
-                .orElseThrow(() -> new LabException("subnet %s has no free address".formatted(site.subnet())));
+                .orElseThrow(() ->
+                        new LabException("subnet %s has no free address".formatted(site.subnet())));
     }
 
-    /**
-     * Returns a copy of the topology without the given host and its pods.
-     */
+    /** Returns a copy of the topology without the given host and its pods. */
     LabTopology without(String name) {
         return new LabTopology(
                 sites,
@@ -181,20 +180,22 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
     }
 
     /**
-     * Returns the point-to-point subnet between the WAN router (first address) and a site's gateway (second address).
+     * Returns the point-to-point subnet between the WAN router (first address) and a site's gateway
+     * (second address).
      */
-    Cidr transfer(Site site) {
+    Cidr uplinkSubnet(Site site) {
         return Cidr.parse("10.98.%d.0/30".formatted(sites.indexOf(site) + 1));
     }
 
-    IpAddress wanSide(Site site) {
-        return transfer(site).address(1);
+    IpAddress routerAddress(Site site) {
+        return uplinkSubnet(site).address(1);
     }
 
     /**
-     * Returns the WAN address of a site's gateway. If the site is behind NAT, this is the public address of all its nodes.
+     * Returns the WAN address of a site's gateway. If the site is behind NAT, this is the public
+     * address of all its nodes.
      */
-    IpAddress boxSide(Site site) {
-        return transfer(site).address(2);
+    IpAddress gatewayWanAddress(Site site) {
+        return uplinkSubnet(site).address(2);
     }
 }

@@ -19,13 +19,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiFunction;
 
-/**
- * A named Linux network namespace on this host.
- */
+/** A named Linux network namespace on this host. */
 public record Netns(String name) {
 
     /**
-     * Wraps a command with {@code ip netns exec} so that it runs in this namespace. The command keeps the process id of the wrapper.
+     * Wraps a command with {@code ip netns exec} so that it runs in this namespace. The command
+     * keeps the process id of the wrapper.
      */
     public List<String> command(List<String> command) {
         var all = new ArrayList<>(List.of("ip", "netns", "exec", name));
@@ -34,7 +33,8 @@ public record Netns(String name) {
     }
 
     /**
-     * Wraps a command with {@code nsenter} so that it runs in this network namespace but keeps the host's mounts. Namespaces that the command creates are therefore visible to all processes.
+     * Wraps a command with {@code nsenter} so that it runs in this network namespace but keeps the
+     * host's mounts. Namespaces that the command creates are therefore visible to all processes.
      */
     List<String> enter(List<String> command) {
         var all = new ArrayList<>(List.of("nsenter", "--net=" + path()));
@@ -43,22 +43,25 @@ public record Netns(String name) {
     }
 
     /**
-     * Runs a task on a new thread inside this network namespace and returns its result. Sockets and threads that the task creates stay in the namespace.
+     * Runs a task on a new thread inside this network namespace and returns its result. Sockets and
+     * threads that the task creates stay in the namespace.
      */
-    public <T> T inside(Callable<T> make) {
-        var made =
+    public <T> T inside(Callable<T> task) {
+        var future =
                 new FutureTask<>(() -> {
                     enter();
-                    return make.call();
+                    return task.call();
                 });
-        Thread.ofPlatform().daemon().start(made);
+        Thread.ofPlatform().daemon().start(future);
         try {
-            return made.get();
+            return future.get();
         } catch (ExecutionException failed) {
-            throw new LabException("task failed in network namespace %s: %s".formatted(name, failed.getCause()), failed);
-        } catch (InterruptedException stopped) {
+            throw new LabException(
+                    "task failed in network namespace %s: %s".formatted(name, failed.getCause()),
+                    failed);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new LabException("interrupted", stopped);
+            throw new LabException("interrupted", e);
         }
     }
 
@@ -78,8 +81,8 @@ public record Netns(String name) {
                             libc.apply("setns", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT))
                                     .invoke(file, 0);
             libc.apply("close", FunctionDescriptor.ofVoid(JAVA_INT)).invoke(file);
-        } catch (Throwable never) {
-            throw new IllegalStateException(never);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
         if (code != 0) {
             throw new IOException("failed to enter the network namespace with setns(2)");
@@ -87,8 +90,8 @@ public record Netns(String name) {
     }
 
     /** Runs a command in this namespace and returns its output. Throws unless it exits with 0. */
-    public String must(String... command) {
-        return Exec.must(command(List.of(command)), "");
+    public String runOrThrow(String... command) {
+        return Exec.runOrThrow(command(List.of(command)), "");
     }
 
     /** Runs a command in this namespace and returns its result, whatever the exit code is. */
@@ -104,18 +107,14 @@ public record Netns(String name) {
                 .start();
     }
 
-    /**
-     * Runs ip(8) commands in this namespace as one batch.
-     */
+    /** Runs ip(8) commands in this namespace as one batch. */
     public void ip(List<String> lines) {
-        Exec.must(List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
+        Exec.runOrThrow(List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
     }
 
-    /**
-     * Applies an nftables script in this namespace as one atomic transaction.
-     */
+    /** Applies an nftables script in this namespace as one atomic transaction. */
     public void nft(String script) {
-        Exec.must(command(List.of("nft", "-f", "-")), script);
+        Exec.runOrThrow(command(List.of("nft", "-f", "-")), script);
     }
 
     Path path() {
@@ -123,26 +122,23 @@ public record Netns(String name) {
     }
 
     /**
-     * Returns the directory whose files ip-netns(8) mounts over those in /etc for commands that it runs in this namespace.
+     * Returns the directory whose files ip-netns(8) mounts over those in /etc for commands that it
+     * runs in this namespace.
      */
     Path etc() {
         return Path.of("/etc/netns", name);
     }
 
-    /**
-     * Returns whether the current process runs in this network namespace.
-     */
-    boolean isOurs() {
+    /** Returns whether the current process runs in this network namespace. */
+    boolean isCurrent() {
         try {
             return Files.isSameFile(Path.of("/proc/self/ns/net"), path());
-        } catch (IOException gone) {
+        } catch (IOException e) {
             return false;
         }
     }
 
-    /**
-     * Returns the ids of all processes that run in this network namespace.
-     */
+    /** Returns the ids of all processes that run in this network namespace. */
     List<Long> pids() {
         return Exec.run(List.of("ip", "netns", "pids", name), "")
                 .out()
@@ -153,11 +149,9 @@ public record Netns(String name) {
                 .toList();
     }
 
-    /**
-     * Returns all named network namespaces whose name starts with the prefix, sorted by name.
-     */
+    /** Returns all named network namespaces whose name starts with the prefix, sorted by name. */
     static List<Netns> startingWith(String prefix) {
-        return Exec.must("ip", "netns", "list")
+        return Exec.runOrThrow("ip", "netns", "list")
                 .lines()
                 .map(line -> line.contains(" ") ? line.substring(0, line.indexOf(' ')) : line)
                 .filter(name -> name.startsWith(prefix))

@@ -8,34 +8,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/**
- * Generates the configuration file and the directories that a lab node needs to start.
- */
+/** Generates the configuration file and the directories that a lab node needs to start. */
 final class NodeConfig {
     private NodeConfig() {}
 
-    /**
-     * The source from which a lab node reads the intent (the desired state of the fabric).
-     */
-    enum Intent {
-        NOWHERE,
-        FOLDER,
+    /** The source from which a lab node reads the intent (the desired state of the fabric). */
+    enum IntentMode {
+        NONE,
+        DIRECTORY,
         KUBERNETES,
         /**
-         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on fake kubelets.
+         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on fake
+         * kubelets.
          */
         OPERATOR,
         /**
-         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on real kubelets.
+         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on real
+         * kubelets.
          */
         KUBELETS;
 
         boolean isKubernetes() {
-            return this != NOWHERE && this != FOLDER;
+            return this != NONE && this != DIRECTORY;
         }
     }
 
-    static void write(LabPaths paths, String node, Intent intent) {
+    static void write(LabPaths paths, String node, IntentMode source) {
         try {
             Files.createDirectories(paths.data(node));
             Files.createDirectories(paths.conflists(node));
@@ -44,51 +42,53 @@ final class NodeConfig {
             Lab.delete(paths.plugins(node));
             Files.createDirectories(paths.plugins(node));
             requireExec(paths.plugins(node));
-            try (var plugins = Files.list(CniChain.DEBIAN)) {
+            try (var plugins = Files.list(CniChain.DEBIAN_PLUGIN_DIR)) {
                 for (var plugin : plugins.toList()) {
                     Files.createSymbolicLink(
                             paths.plugins(node).resolve(plugin.getFileName()), plugin);
                 }
             }
-            Files.writeString(paths.config(node), text(paths, node, intent));
-        } catch (IOException full) {
-            throw new LabException("failed to write " + paths.config(node) + ": " + full, full);
+            Files.writeString(paths.config(node), text(paths, node, source));
+        } catch (IOException e) {
+            throw new LabException("failed to write " + paths.config(node) + ": " + e, e);
         }
     }
 
     /**
-     * Checks that programs can be executed from the CNI plugin directory, because the node installs its own plugin there.
+     * Checks that programs can be executed from the CNI plugin directory, because the node installs
+     * its own plugin there.
      */
-    private static void requireExec(Path folder) throws IOException {
+    private static void requireExec(Path directory) throws IOException {
         var trial =
                 Files.createFile(
-                        folder.resolve("trial"),
+                        directory.resolve("trial"),
                         PosixFilePermissions.asFileAttribute(
                                 PosixFilePermissions.fromString("rwx------")));
-        boolean runs = Files.isExecutable(trial);
+        boolean executable = Files.isExecutable(trial);
         Files.delete(trial);
-        if (!runs) {
+        if (!executable) {
             throw new LabException(
-                    ("cannot execute programs in %s because it is mounted noexec;" + " run 'mount -o remount,exec /run'")
-                            .formatted(folder));
+                    ("cannot execute programs in %s because it is mounted noexec;"
+                                    + " run 'mount -o remount,exec /run'")
+                            .formatted(directory));
         }
     }
 
-    static String text(LabPaths paths, String node, Intent intent) {
-        var publishes =
+    static String text(LabPaths paths, String node, IntentMode source) {
+        var authoritySettings =
                 """
                   intent { %s, registrations = "%s", state = "%s" }
                   authority.journal = "h2:%s"
                   authority.tokens.accepted = %s
                 """
                         .formatted(
-                                intent.isKubernetes()
+                                source.isKubernetes()
                                         ? "kubernetes = \"%s\"".formatted(paths.kubeconfig())
                                         : "folder = \"%s\"".formatted(paths.intent()),
                                 paths.registrations(node),
                                 paths.authority(node),
                                 paths.authority(node).resolve("journal"),
-                                intent.isKubernetes());
+                                source.isKubernetes());
         return """
         # Written by the lab for one node; do not edit.
         selvedge.node {
@@ -106,16 +106,16 @@ final class NodeConfig {
                 .formatted(
                         node,
                         paths.data(node),
-                        paths.enrolment(node),
+                        paths.enrollment(node),
                         paths.conflists(node),
                         paths.addressLeases(node),
                         paths.netns(node + "-probe").name(),
                         paths.resolvConf(node),
                         // Keep lab nodes away from the host's own container runtime.
-                        intent == Intent.KUBELETS
+                        source == IntentMode.KUBELETS
                                 ? ""
                                 : "cni { bin-dir = \"%s\", results-dir = \"%s\" }, services { runtimes = [], kubelets = [] }"
                                         .formatted(paths.plugins(node), paths.cniResults(node)),
-                        intent == Intent.NOWHERE ? "" : publishes);
+                        source == IntentMode.NONE ? "" : authoritySettings);
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.process.NodeProgram;
+import io.selvedge.process.NodeLauncher;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,27 +20,32 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts, finds and kills the JVM of a lab node. The JVM runs in its own session in the node's network namespace and outlives the process that started it. It is identified by its command line, so there is no pid file that could become stale.
+ * Starts, finds and kills the JVM of a lab node. The JVM runs in its own session in the node's
+ * network namespace and outlives the process that started it. It is identified by its command line,
+ * so there is no pid file that could become stale.
  */
 public final class NodeProcess {
     private static final String MAIN = NodeMain.class.getName();
 
     /**
-     * A shell loop that restarts the JVM after it has hung (exit code 70) or run out of memory (exit code 3), as the systemd unit does.
+     * A shell loop that restarts the JVM after it has hung (exit code 70) or run out of memory
+     * (exit code 3), as the systemd unit does.
      */
-    private static final String UNIT =
+    private static final String RESTART_LOOP =
             "\"$@\"; while case $? in 3 | 70) ;; *) false ;; esac; do \"$@\"; done";
 
     /**
-     * A shell prefix that emulates the systemd unit's StartupCPUWeight for the first five seconds. The scheduler shares CPU time between sessions as it does between units (see autogroups in sched(7)), and ten nice levels give about ten times the weight.
+     * A shell prefix that emulates the systemd unit's StartupCPUWeight for the first five seconds.
+     * The scheduler shares CPU time between sessions as it does between units (see autogroups in
+     * sched(7)), and ten nice levels give about ten times the weight.
      */
-    private static final String BOOT =
+    private static final String STARTUP_CPU_BOOST =
             "(echo -10 >/proc/self/autogroup; sleep 5; echo 0 >/proc/self/autogroup) 2>/dev/null & ";
 
     private final Netns netns;
     private final Path config;
     private final Path log;
-    private final Path enrolment;
+    private final Path enrollment;
     private final String node;
     private final LabPaths paths;
 
@@ -48,39 +53,42 @@ public final class NodeProcess {
         this.netns = paths.netns(node);
         this.config = paths.config(node);
         this.log = paths.log(node);
-        this.enrolment = paths.enrolment(node);
+        this.enrollment = paths.enrollment(node);
         this.node = node;
         this.paths = paths;
     }
 
-    /**
-     * Starts the node's JVM without waiting for it to become ready.
-     */
+    /** Starts the node's JVM without waiting for it to become ready. */
     public void start() {
-        start(UNIT);
+        start(RESTART_LOOP);
     }
 
     /**
-     * Starts the node's JVM with a temporarily raised CPU weight, as systemd does when a host boots.
+     * Starts the node's JVM with a temporarily raised CPU weight, as systemd does when a host
+     * boots.
      */
     void boot() {
-        start(BOOT + UNIT);
+        start(STARTUP_CPU_BOOST + RESTART_LOOP);
     }
 
-    private void start(String unit) {
-        if (LabKubelets.areIn(paths)) {
+    private void start(String script) {
+        if (LabKubelets.isEnabled(paths)) {
             return; // The kubelet starts the node.
         }
         if (pid().isPresent()) {
             throw new LabException(
-                    "a node is already running in " + netns.name() + "; stop it first with 'selvedge lab kill'");
+                    "a node is already running in "
+                            + netns.name()
+                            + "; stop it first with 'selvedge lab kill'");
         }
-        if (Files.notExists(enrolment)) {
+        if (Files.notExists(enrollment)) {
             throw new LabException(
-                    ("cannot start %s because its enrollment directory %s is" + " missing; run 'selvedge lab remove %s' and then add the node" + " again with 'selvedge lab add'")
-                            .formatted(node, enrolment, node));
+                    ("cannot start %s because its enrollment directory %s is"
+                                    + " missing; run 'selvedge lab remove %s' and then add the node"
+                                    + " again with 'selvedge lab add'")
+                            .formatted(node, enrollment, node));
         }
-        var command = new ArrayList<>(List.of("setsid", "sh", "-c", unit, "unit"));
+        var command = new ArrayList<>(List.of("setsid", "sh", "-c", script, "unit"));
         int java = command.size();
         command.addAll(program());
         if (Files.exists(paths.options(node))) {
@@ -101,12 +109,16 @@ public final class NodeProcess {
     }
 
     /**
-     * Kills the node's JVM with SIGKILL and waits up to five seconds for it to exit. Other processes, such as the IKE daemon, keep running.
+     * Kills the node's JVM with SIGKILL and waits up to five seconds for it to exit. Other
+     * processes, such as the IKE daemon, keep running.
      */
     public void kill() {
         var pid = pid();
         if (pid.isEmpty()) {
-            throw new LabException("no node is running in " + netns.name() + "; start it first with 'selvedge lab start'");
+            throw new LabException(
+                    "no node is running in "
+                            + netns.name()
+                            + "; start it first with 'selvedge lab start'");
         }
         var process = ProcessHandle.of(pid.getAsLong());
         process.ifPresent(ProcessHandle::destroyForcibly);
@@ -115,14 +127,12 @@ public final class NodeProcess {
         }
     }
 
-/**
-     * Returns the process id of the node's JVM, or empty if the JVM is not running.
-     */
+    /** Returns the process id of the node's JVM, or empty if the JVM is not running. */
     public OptionalLong pid() {
-        return netns.pids().stream().filter(this::isOurs).mapToLong(Long::longValue).findFirst();
+        return netns.pids().stream().filter(this::isNodeJvm).mapToLong(Long::longValue).findFirst();
     }
 
-    private boolean isOurs(long pid) {
+    private boolean isNodeJvm(long pid) {
         try {
             var command =
                     List.of(Files.readString(Path.of("/proc/" + pid + "/cmdline")).split("\0", -1));
@@ -131,15 +141,13 @@ public final class NodeProcess {
             return command.getFirst().endsWith("/java")
                     && at > 0
                     && (command.contains(config.toString())
-                            || command.contains(NodeSettings.INSTALLED.toString()));
-        } catch (IOException ended) {
+                            || command.contains(NodeSettings.DEFAULT_FILE.toString()));
+        } catch (IOException e) {
             return false;
         }
     }
 
-    /**
-     * Returns the resident memory of the node's JVM in MiB, or -1 if the JVM is not running.
-     */
+    /** Returns the resident memory of the node's JVM in MiB, or -1 if the JVM is not running. */
     public long residentMiB() {
         var pid = pid();
         if (pid.isEmpty()) {
@@ -152,41 +160,41 @@ public final class NodeProcess {
                             .findFirst()
                             .orElse(-1024)
                     / 1024;
-        } catch (IOException ended) {
+        } catch (IOException e) {
             return -1;
         }
     }
 
-    /**
-     * Returns the last lines of the node's log, or an empty list if the log cannot be read.
-     */
+    /** Returns the last lines of the node's log, or an empty list if the log cannot be read. */
     public List<String> logTail(int count) {
         try (var lines =
                 Files.lines(
                         Objects.requireNonNullElse(LabKubelets.lastLog(paths.node(node)), log))) {
             var all = lines.toList();
             return all.subList(Math.max(0, all.size() - count), all.size());
-        } catch (IOException none) {
+        } catch (IOException e) {
             return List.of();
         }
     }
 
     /**
-     * Returns the command line of the node's JVM. It is the same as for an installed node if a distribution has been built; otherwise it uses the current class path, which is sufficient for tests.
+     * Returns the command line of the node's JVM. It is the same as for an installed node if a
+     * distribution has been built; otherwise it uses the current class path, which is sufficient
+     * for tests.
      */
     private List<String> program() {
         var dist = dist();
-        var build = dist == null ? null : new NodeProgram(dist);
-        if (build != null && build.isThere()) {
+        var build = dist == null ? null : new NodeLauncher(dist);
+        if (build != null && build.exists()) {
             try {
-                return build.command(Identity.load(enrolment), config);
+                return build.command(Identity.load(enrollment), config);
             } catch (IOException unreadable) {
-                throw new LabException("failed to read " + enrolment, unreadable);
+                throw new LabException("failed to read " + enrollment, unreadable);
             }
         }
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(LEAN);
+        command.addAll(LOW_MEMORY_OPTIONS);
         command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         command.addAll(List.of(MAIN, "node", "--config", config.toString()));
         return command;
@@ -197,7 +205,7 @@ public final class NodeProcess {
         return property == null ? null : Path.of(property);
     }
 
-    private static final List<String> LEAN =
+    private static final List<String> LOW_MEMORY_OPTIONS =
             List.of(
                     "-XX:+UseSerialGC",
                     "-Xmx128m",

@@ -8,18 +8,19 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Incrementally parses the output of iputils' {@code ping -n -D -O}. Sent and lost packets are determined from the ICMP sequence numbers. Not thread-safe.
+ * Incrementally parses the output of iputils' {@code ping -n -D -O}. Sent and lost packets are
+ * determined from the ICMP sequence numbers. Not thread-safe.
  */
 final class PingOutput {
     private static final Pattern REPLY =
             Pattern.compile("\\[([0-9.]+)] \\d+ bytes from .*: icmp_seq=(\\d+) ttl=(\\d+) .*");
-    private static final Pattern ASKED = Pattern.compile("\\[[0-9.]+] .*icmp_seq=(\\d+).*");
+    private static final Pattern UNANSWERED = Pattern.compile("\\[[0-9.]+] .*icmp_seq=(\\d+).*");
     private static final Pattern SUMMARY =
             Pattern.compile("(\\d+) packets transmitted, (\\d+) received,.*");
 
     private final BitSet answered = new BitSet();
     private final List<String> ttlChanges = new ArrayList<>();
-    private int highest;
+    private int highestSequence;
     private int transmitted = -1;
     private int received = -1;
     private int ttl = -1;
@@ -30,19 +31,19 @@ final class PingOutput {
         var reply = REPLY.matcher(line);
         if (reply.matches()) {
             int sequence = Integer.parseInt(reply.group(2));
-            highest = Math.max(highest, sequence);
+            highestSequence = Math.max(highestSequence, sequence);
             if (!answered.get(sequence)) {
                 answered.set(sequence);
-                answer(
+                recordReply(
                         sequence,
                         Double.parseDouble(reply.group(1)),
                         Integer.parseInt(reply.group(3)));
             }
             return;
         }
-        var asked = ASKED.matcher(line);
-        if (asked.matches()) {
-            highest = Math.max(highest, Integer.parseInt(asked.group(1)));
+        var unanswered = UNANSWERED.matcher(line);
+        if (unanswered.matches()) {
+            highestSequence = Math.max(highestSequence, Integer.parseInt(unanswered.group(1)));
             return;
         }
         var summary = SUMMARY.matcher(line);
@@ -52,7 +53,7 @@ final class PingOutput {
         }
     }
 
-    private void answer(int sequence, double at, int newTtl) {
+    private void recordReply(int sequence, double at, int newTtl) {
         if (!Double.isNaN(lastReply)) {
             longestGap = Math.max(longestGap, at - lastReply);
         }
@@ -63,28 +64,28 @@ final class PingOutput {
         ttl = newTtl;
     }
 
-    /**
-     * Returns the highest ICMP sequence number that is known to have been sent.
-     */
-    int highest() {
-        return highest;
+    /** Returns the highest ICMP sequence number that is known to have been sent. */
+    int highestSequence() {
+        return highestSequence;
     }
 
-    /**
-     * Returns whether any echo request with this or a higher sequence number received a reply.
-     */
+    /** Returns whether any echo request with this or a higher sequence number received a reply. */
     boolean answeredFrom(int sequence) {
         return answered.nextSetBit(sequence) >= 0;
     }
 
     /**
-     * Returns the results of the first {@code until} echo requests. Call this method after ping has exited.
+     * Returns the results of the first {@code until} echo requests. Call this method after ping has
+     * exited.
+     *
      * @throws LabException if ping's summary line contradicts its per-packet lines
      */
     PingReport report(String flow, int until) {
         if (received != answered.cardinality() || transmitted < until) {
             throw new LabException(
-                    ("ping %s: the summary (%d sent, %d received) contradicts the" + " per-packet output (%d sent, %d received); some output was" + " lost, so the result is invalid")
+                    ("ping %s: the summary (%d sent, %d received) contradicts the"
+                                    + " per-packet output (%d sent, %d received); some output was"
+                                    + " lost, so the result is invalid")
                             .formatted(flow, transmitted, received, until, answered.cardinality()));
         }
         var lost = new ArrayList<Integer>();

@@ -6,6 +6,7 @@ import java.util.List;
 
 /**
  * The result of continuously pinging one destination from one source.
+ *
  * @param lostAt the sequence numbers of the echo requests that received no reply
  * @param longestGapMillis the longest time between two consecutive replies
  * @param ttlChanges a description of each change in the reply TTL, which indicates a path change
@@ -32,12 +33,12 @@ public record PingReport(
                         flow,
                         lost(),
                         sent,
-                        lostAt.isEmpty() ? "" : " " + shortened(),
+                        lostAt.isEmpty() ? "" : " " + abbreviatedLosses(),
                         longestGapMillis,
                         ttlChanges.isEmpty() ? "" : ", " + String.join(", ", ttlChanges));
     }
 
-    private String shortened() {
+    private String abbreviatedLosses() {
         return lostAt.size() <= 8 ? lostAt.toString() : lostAt.subList(0, 8) + "...";
     }
 }

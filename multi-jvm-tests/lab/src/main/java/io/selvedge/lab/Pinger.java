@@ -13,10 +13,11 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pings an address every 50 ms from a network namespace until it is stopped. All requests sent before the stop are counted, and their replies may arrive up to one second later. Thread-safe.
+ * Pings an address every 50 ms from a network namespace until it is stopped. All requests sent
+ * before the stop are counted, and their replies may arrive up to one second later. Thread-safe.
  */
 public final class Pinger implements AutoCloseable {
-    private static final Duration GRACE = Duration.ofSeconds(1);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
     private final String flow;
     private final Process process;
@@ -32,6 +33,7 @@ public final class Pinger implements AutoCloseable {
 
     /**
      * Starts pinging from the network namespace of a node or pod.
+     *
      * @param flow the name of this source and destination pair in reports
      * @param source the source address, or null to let the routing table choose it
      */
@@ -50,21 +52,20 @@ public final class Pinger implements AutoCloseable {
     }
 
     /**
-     * Stops all given pingers after one shared grace period, and returns their reports in the same order.
+     * Stops all given pingers after one shared grace period, and returns their reports in the same
+     * order.
      */
     public static List<PingReport> stop(Collection<Pinger> pingers) {
-        var until = pingers.stream().map(Pinger::highest).toList();
-        LockSupport.parkNanos(GRACE.toNanos()); // grace period for late replies
+        var until = pingers.stream().map(Pinger::highestSequence).toList();
+        LockSupport.parkNanos(GRACE_PERIOD.toNanos()); // grace period for late replies
         pingers.forEach(Pinger::interrupt);
         var last = until.iterator();
         return pingers.stream().map(pinger -> pinger.report(last.next())).toList();
     }
 
-/**
-     * Returns the highest ICMP sequence number that is known to have been sent.
-     */
-    public synchronized int highest() {
-        return output.highest();
+    /** Returns the highest ICMP sequence number that is known to have been sent. */
+    public synchronized int highestSequence() {
+        return output.highestSequence();
     }
 
     /**
@@ -101,7 +102,7 @@ public final class Pinger implements AutoCloseable {
                     lastLine = line;
                 }
             }
-        } catch (IOException ended) {
+        } catch (IOException e) {
             // The process has exited. Keep the output read so far; the report detects a missing
             // summary.
         }
@@ -112,9 +113,7 @@ public final class Pinger implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /**
-     * Returns the name of the flow and the last line of ping's output.
-     */
+    /** Returns the name of the flow and the last line of ping's output. */
     @Override
     public synchronized String toString() {
         return flow + ": " + lastLine;

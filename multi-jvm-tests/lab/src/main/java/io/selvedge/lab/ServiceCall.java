@@ -9,16 +9,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Opens TCP connections from a lab pod or node to a service address, and reports which pod responded.
+ * Opens TCP connections from a lab pod or node to a service address, and reports which pod
+ * responded.
  */
 public record ServiceCall(Netns from, String address, int port) {
-    /**
-     * The result of a call whose connection was refused.
-     */
+    /** The result of a call whose connection was refused. */
     public static final String REFUSED = "refused";
 
     /**
-     * Connects once and returns the name of the responding pod, {@link #REFUSED}, or an empty string if the connection times out after one second.
+     * Connects once and returns the name of the responding pod, {@link #REFUSED}, or an empty
+     * string if the connection times out after one second.
      */
     public String once() {
         var host = address.contains(":") ? "[" + address + "]" : address;
@@ -38,9 +38,10 @@ public record ServiceCall(Netns from, String address, int port) {
     }
 
     /**
-     * Connects the given number of times and returns the distinct results, which are normally the names of the responding pods.
+     * Connects the given number of times and returns the distinct results, which are normally the
+     * names of the responding pods.
      */
-    public SortedSet<String> answerers(int calls) {
+    public SortedSet<String> responders(int calls) {
         return Stream.generate(this::once)
                 .limit(calls)
                 .collect(Collectors.toCollection(TreeSet::new));

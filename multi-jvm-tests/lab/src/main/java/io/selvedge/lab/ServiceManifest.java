@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Generates the manifest of a global Service backed by lab pods, together with the EndpointSlice that a controller would create for the pods' current addresses.
+ * Generates the manifest of a global Service backed by lab pods, together with the EndpointSlice
+ * that a controller would create for the pods' current addresses.
+ *
  * @param clusterIp the cluster IP, or {@code None} for a headless Service
  * @param annotations the annotations of the Service, as single-line YAML
  * @param spec additional spec fields, as single-line YAML
@@ -47,17 +49,18 @@ public record ServiceManifest(
     }
 
     /**
-     * Applies the manifest to the lab's API server, or writes it to the manifest directory if the lab has no API server. Does not wait for the nodes.
+     * Applies the manifest to the lab's API server, or writes it to the manifest directory if the
+     * lab has no API server. Does not wait for the nodes.
      */
     public void apply(Lab lab) {
         if (lab.hasKubernetes()) {
-            Exec.must(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
+            Exec.runOrThrow(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
             return;
         }
         try {
-            AtomicFile.write(lab.intentFolder().resolve("service-" + name + ".yaml"), text(lab));
-        } catch (IOException full) {
-            throw new LabException("failed to write the manifest of Service " + name, full);
+            AtomicFile.write(lab.intentDirectory().resolve("service-" + name + ".yaml"), text(lab));
+        } catch (IOException e) {
+            throw new LabException("failed to write the manifest of Service " + name, e);
         }
     }
 }

@@ -13,41 +13,41 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LabDocumentTest {
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
-    void demoIsRead() {
-        var topology = Manifests.read(Path.of("../../examples/demo/lab.yaml")).topology();
-        assertThat(topology.sites()).isEqualTo(Labs.demo().sites());
-        assertThat(topology.nodes()).isEqualTo(Labs.demo().nodes());
+    void readsDemoTopology() {
+        var topology = LabManifests.read(Path.of("../../examples/demo/lab.yaml")).topology();
+        assertThat(topology.sites()).isEqualTo(LabFixtures.demo().sites());
+        assertThat(topology.nodes()).isEqualTo(LabFixtures.demo().nodes());
         assertThat(topology.podsOf("edge1")).hasSize(2);
         assertThat(topology.nodes()).allMatch(node -> !topology.podsOf(node.name()).isEmpty());
     }
 
     @Test
-    void machinesComeAndGo() throws IOException {
-        var demo = Labs.demo();
+    void addsAndRemovesHosts() throws IOException {
+        var demo = LabFixtures.demo();
 
-        var more = demo.with("edge5", "plant-a");
+        var extended = demo.with("edge5", "plant-a");
 
-        write(LabDocument.text("demo", more));
-        assertThat(Manifests.read(folder).topology()).isEqualTo(more);
-        assertThat(more.node("edge5").address()).hasToString("192.168.50.2");
-        assertThat(more.podsOf("edge5")).extracting(LabTopology.Pod::name).contains("edge5-a");
-        assertThat(more.without("edge5")).isEqualTo(demo);
-        assertThat(more.without("edge1").port(more.node("edge2")))
-                .isEqualTo(more.port(more.node("edge2")));
+        write(LabDocument.text("demo", extended));
+        assertThat(LabManifests.read(directory).topology()).isEqualTo(extended);
+        assertThat(extended.node("edge5").address()).hasToString("192.168.50.2");
+        assertThat(extended.podsOf("edge5")).extracting(LabTopology.Pod::name).contains("edge5-a");
+        assertThat(extended.without("edge5")).isEqualTo(demo);
+        assertThat(extended.without("edge1").port(extended.node("edge2")))
+                .isEqualTo(extended.port(extended.node("edge2")));
         assertThatThrownBy(() -> demo.with("edge5", "moon")).hasMessageContaining("plant-a");
         assertThatThrownBy(() -> demo.with("edge5", "edge4")).hasMessageContaining("of its own");
-        for (var wrong : List.of("edge1", "Edge5", "wan")) {
-            assertThatThrownBy(() -> demo.with(wrong, "plant-a"))
-                    .hasMessageContaining("'%s'".formatted(wrong))
+        for (var invalidName : List.of("edge1", "Edge5", "wan")) {
+            assertThatThrownBy(() -> demo.with(invalidName, "plant-a"))
+                    .hasMessageContaining("'%s'".formatted(invalidName))
                     .hasMessageContaining("choose another name");
         }
     }
 
     @Test
-    void everyMistakeIsToldWithLineFieldAndFix() throws IOException {
+    void reportsEveryErrorWithLineFieldAndFix() throws IOException {
         write(
                 """
                 apiVersion: selvedge.io/v1alpha1
@@ -66,7 +66,7 @@ class LabDocumentTest {
                     - { name: p, node: edge9 }
                   nets: []
                 """);
-        assertThatThrownBy(() -> Manifests.read(folder).topology())
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
                 .isInstanceOf(LabException.class)
                 .hasMessageContaining("lab.yaml:5:23: spec.sites[0].nat: 'yes'")
                 .hasMessageContaining("lab.yaml:6:26: spec.sites[1].subnet: ")
@@ -85,24 +85,24 @@ class LabDocumentTest {
     }
 
     @Test
-    void theDocumentStandsAloneAndOnce() throws IOException {
+    void requiresExactlyOneLabDocumentInItsOwnFile() throws IOException {
         write("kind: Community\n---\nkind: Lab\n");
-        assertThatThrownBy(() -> Manifests.read(folder).topology())
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
                 .hasMessageContaining("give it its own file");
         write("kind: Community\n");
-        assertThatThrownBy(() -> Manifests.read(folder).topology())
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
                 .hasMessageContaining("exactly one document of kind Lab");
         write("kind: [\n");
-        assertThatThrownBy(() -> Manifests.read(folder)).hasMessageContaining("is not YAML");
+        assertThatThrownBy(() -> LabManifests.read(directory)).hasMessageContaining("is not YAML");
     }
 
     @Test
-    void namesOfLabsCannotCollide() {
+    void rejectsLabNameThatCouldCauseNamespaceCollision() {
         assertThat(new LabPaths("demo").netns("edge1").name()).isEqualTo("selv-demo-edge1");
         assertThatThrownBy(() -> new LabPaths("a-b")).hasMessageContaining("cannot name a lab");
     }
 
     private void write(String text) throws IOException {
-        Files.writeString(folder.resolve("lab.yaml"), text);
+        Files.writeString(directory.resolve("lab.yaml"), text);
     }
 }

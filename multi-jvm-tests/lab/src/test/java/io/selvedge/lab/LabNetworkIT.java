@@ -14,15 +14,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests a real lab network of two sites behind NAT and two public sites, without running any nodes. Requires root.
+ * Tests a real lab network of two sites behind NAT and two public sites, without running any nodes.
+ * Requires root.
  */
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class LabNetworkIT {
     private static final LabPaths PATHS = new LabPaths("labnetit");
-    private static final LabNetwork NETWORK = new LabNetwork(PATHS, Labs.demo());
+    private static final LabNetwork NETWORK = new LabNetwork(PATHS, LabFixtures.demo());
     private static final ClearTextCounters COUNTERS =
-            new ClearTextCounters(PATHS, Labs.demo(), Labs.guarded());
+            new ClearTextCounters(PATHS, LabFixtures.demo(), LabFixtures.protectedCidrs());
 
     @BeforeAll
     static void up() {
@@ -39,77 +40,83 @@ class LabNetworkIT {
 
     @AfterEach
     void heal() {
-        NETWORK.cut(List.of());
+        NETWORK.applyCuts(List.of());
     }
 
     @Test
-    void underlayIsAsAtHome() {
-        assertThat(answers("edge1", "192.168.50.12")).as("within the LAN").isTrue();
-        assertThat(answers("edge1", "10.99.1.2")).as("outbound through NAT").isTrue();
-        assertThat(answers("edge4", "10.99.1.2")).as("public to public").isTrue();
-        assertThat(answers("cloud1", "10.98.2.2")).as("unsolicited to the NAT gateway").isFalse();
-        assertThat(answers("edge4", "192.168.50.11")).as("unsolicited to the LAN").isFalse();
-        assertThat(answers("edge1", "192.168.60.13")).as("from NAT to NAT").isFalse();
+    void allowsOutboundAndBlocksUnsolicitedTrafficAtNat() {
+        assertThat(pingSucceeds("edge1", "192.168.50.12")).as("within the LAN").isTrue();
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).as("outbound through NAT").isTrue();
+        assertThat(pingSucceeds("edge4", "10.99.1.2")).as("public to public").isTrue();
+        assertThat(pingSucceeds("cloud1", "10.98.2.2"))
+                .as("unsolicited to the NAT gateway")
+                .isFalse();
+        assertThat(pingSucceeds("edge4", "192.168.50.11")).as("unsolicited to the LAN").isFalse();
+        assertThat(pingSucceeds("edge1", "192.168.60.13")).as("from NAT to NAT").isFalse();
     }
 
     @Test
-    void cutOnOneLanLeavesTheRest() {
-        NETWORK.cut(List.of(Cut.of("edge2", "edge1")));
-        assertThat(answers("edge1", "192.168.50.12")).isFalse();
-        assertThat(answers("edge2", "192.168.50.11")).isFalse();
-        assertThat(answers("edge1", "10.99.1.2")).isTrue();
-        assertThat(answers("edge2", "10.99.4.2")).isTrue();
-        NETWORK.cut(List.of());
-        assertThat(answers("edge1", "192.168.50.12")).isTrue();
+    void cutWithinLanAffectsOnlyThatPair() {
+        NETWORK.applyCuts(List.of(NetworkCut.of("edge2", "edge1")));
+        assertThat(pingSucceeds("edge1", "192.168.50.12")).isFalse();
+        assertThat(pingSucceeds("edge2", "192.168.50.11")).isFalse();
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).isTrue();
+        assertThat(pingSucceeds("edge2", "10.99.4.2")).isTrue();
+        NETWORK.applyCuts(List.of());
+        assertThat(pingSucceeds("edge1", "192.168.50.12")).isTrue();
     }
 
     @Test
-    void cutAcrossSitesLeavesTheRest() {
-        NETWORK.cut(List.of(Cut.of("edge1", "edge4")));
-        assertThat(answers("edge1", "10.99.4.2")).isFalse();
-        assertThat(answers("edge2", "10.99.4.2")).isTrue();
-        assertThat(answers("edge1", "10.99.1.2")).isTrue();
-        assertThat(answers("edge1", "192.168.50.12")).isTrue();
+    void cutAcrossSitesAffectsOnlyThatPair() {
+        NETWORK.applyCuts(List.of(NetworkCut.of("edge1", "edge4")));
+        assertThat(pingSucceeds("edge1", "10.99.4.2")).isFalse();
+        assertThat(pingSucceeds("edge2", "10.99.4.2")).isTrue();
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).isTrue();
+        assertThat(pingSucceeds("edge1", "192.168.50.12")).isTrue();
     }
 
     @Test
-    void cutOfSiteAndOfNodeIsFromEverything() {
-        NETWORK.cut(List.of(Cut.of("cloud", null), Cut.of("edge2", null)));
-        assertThat(answers("edge1", "10.99.1.2")).isFalse();
-        assertThat(answers("edge4", "10.99.1.2")).isFalse();
-        assertThat(answers("edge1", "192.168.50.12")).isFalse();
-        assertThat(answers("edge2", "192.168.50.1")).as("to its own gateway").isFalse();
-        assertThat(answers("edge1", "10.99.4.2")).isTrue();
+    void isolatesSiteOrNodeCompletely() {
+        NETWORK.applyCuts(List.of(NetworkCut.of("cloud", null), NetworkCut.of("edge2", null)));
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).isFalse();
+        assertThat(pingSucceeds("edge4", "10.99.1.2")).isFalse();
+        assertThat(pingSucceeds("edge1", "192.168.50.12")).isFalse();
+        assertThat(pingSucceeds("edge2", "192.168.50.1")).as("to its own gateway").isFalse();
+        assertThat(pingSucceeds("edge1", "10.99.4.2")).isTrue();
     }
 
     @Test
-    void oneMoreMachineIsPluggedIn() {
-        var topology = Labs.demo().with("edge5", "plant-a");
+    void attachesAdditionalHost() {
+        var topology = LabFixtures.demo().with("edge5", "plant-a");
         var network = new LabNetwork(PATHS, topology);
-        network.plug(topology.node("edge5"));
-        assertThat(answers("edge5", "192.168.50.12")).as("within the LAN").isTrue();
-        assertThat(answers("edge5", "10.99.1.2")).as("outbound through NAT").isTrue();
-        network.cut(List.of(Cut.of("edge5", "edge2")));
-        assertThat(answers("edge5", "192.168.50.12")).isFalse();
-        assertThat(answers("edge5", "192.168.50.11")).isTrue();
-        LabNetwork.end(List.of(PATHS.netns("edge5")));
-        assertThat(answers("edge1", "192.168.50.12")).as("between the remaining hosts").isTrue();
+        network.attach(topology.node("edge5"));
+        assertThat(pingSucceeds("edge5", "192.168.50.12")).as("within the LAN").isTrue();
+        assertThat(pingSucceeds("edge5", "10.99.1.2")).as("outbound through NAT").isTrue();
+        network.applyCuts(List.of(NetworkCut.of("edge5", "edge2")));
+        assertThat(pingSucceeds("edge5", "192.168.50.12")).isFalse();
+        assertThat(pingSucceeds("edge5", "192.168.50.11")).isTrue();
+        LabNetwork.destroy(List.of(PATHS.netns("edge5")));
+        assertThat(pingSucceeds("edge1", "192.168.50.12"))
+                .as("between the remaining hosts")
+                .isTrue();
     }
 
     @Test
-    void clearTextIsCountedWhereverItPasses() {
-        assertThat(ClearTextCounters.total(COUNTERS.read())).as("the counters are zero after their self-test").isZero();
-        answers("edge3", "10.244.1.7");
+    void countsCleartextAtEveryHop() {
+        assertThat(ClearTextCounters.total(COUNTERS.read()))
+                .as("the counters are zero after their self-test")
+                .isZero();
+        pingSucceeds("edge3", "10.244.1.7");
         assertThat(COUNTERS.read())
                 .containsEntry("box-plant-b frames", 1L)
                 .containsEntry("box-plant-b from-lan", 1L)
                 .containsEntry("wan router", 1L)
                 .containsEntry("box-plant-a from-wan", 0L);
-        PATHS.netns(LabTopology.WAN).must("nft", "reset", "counters");
-        PATHS.netns("box-plant-b").must("nft", "reset", "counters");
+        PATHS.netns(LabTopology.WAN).runOrThrow("nft", "reset", "counters");
+        PATHS.netns("box-plant-b").runOrThrow("nft", "reset", "counters");
     }
 
-    private static boolean answers(String from, String to) {
+    private static boolean pingSucceeds(String from, String to) {
         var ping = List.of("ping", "-n", "-c", "1", "-W", "0.5", to);
         return Exec.run(PATHS.netns(from).command(ping), "").code() == 0;
     }

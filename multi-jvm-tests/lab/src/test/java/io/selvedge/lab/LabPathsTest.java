@@ -17,17 +17,18 @@ class LabPathsTest {
     @TempDir private Path base;
 
     /**
-     * A user who has lost the authority directory must still be able to open the lab in order to recover it.
+     * A user who has lost the authority directory must still be able to open the lab in order to
+     * recover it.
      */
     @Test
-    void aLabIsUpWithoutItsAuthoritysFolder() throws IOException {
+    void readsLabWhenAuthorityDirectoryIsMissing() throws IOException {
         var lab = up("nc");
         assertThat(lab.authority("cloud1")).doesNotExist();
         assertThat(Lab.fabric(lab).authority()).isEqualTo("cloud1");
     }
 
     @Test
-    void whoNamesNoneHearsOfThoseThatAreUp() throws IOException {
+    void listsRunningLabsWhenNameIsUnknown() throws IOException {
         assertUnknown("start one with 'selvedge lab up");
         up("nc");
         up("demo");
@@ -35,18 +36,18 @@ class LabPathsTest {
         assertUnknown("--lab names one that is: demo, nc");
     }
 
-    private void assertUnknown(String next) {
+    private void assertUnknown(String hint) {
         assertThatThrownBy(() -> Lab.open(new LabPaths(base, "ncc")))
                 .isInstanceOfSatisfying(
                         LabException.class,
                         unknown -> assertThat(unknown.code()).isEqualTo(ExitCode.NOT_FOUND))
-                .hasMessageContainingAll("no lab 'ncc' is up", next);
+                .hasMessageContainingAll("no lab 'ncc' is up", hint);
     }
 
     private LabPaths up(String name) throws IOException {
         var lab = new LabPaths(base, name);
         Files.createDirectories(lab.root());
-        new Fabric("cloud1", Labs.guarded(), new TreeMap<>()).write(lab.fabric());
+        new LabFabric("cloud1", LabFixtures.protectedCidrs(), new TreeMap<>()).write(lab.fabric());
         return lab;
     }
 }

@@ -4,12 +4,12 @@ package io.selvedge.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
-import io.selvedge.lab.NodeConfig.Intent;
+import io.selvedge.lab.NodeConfig.IntentMode;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,25 +21,25 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeConfigTest {
     private static final LabPaths PATHS = new LabPaths("demo");
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
-    void aNodeReadsWhatTheLabWrites() throws IOException {
-        var edge = load("edge1", Intent.NOWHERE);
+    void generatesConfigurationThatNodeCanLoad() throws IOException {
+        var edge = load("edge1", IntentMode.NONE);
         assertThat(edge.name()).isEqualTo("edge1");
         assertThat(edge.dataDir()).isEqualTo(PATHS.data("edge1"));
         assertThat(edge.dataDir().resolve("charon/charon.vici").toString().length())
                 .isLessThan(108);
         assertThat(edge.cniConfDir()).isEqualTo(PATHS.conflists("edge1"));
-        assertThat(AuthoritySettings.of(edge).folders()).isNull();
-        assertThat(AuthoritySettings.of(load("cloud1", Intent.FOLDER)).folders())
+        assertThat(AuthoritySettings.of(edge).directories()).isNull();
+        assertThat(AuthoritySettings.of(load("cloud1", IntentMode.DIRECTORY)).directories())
                 .isEqualTo(
-                        new AuthorityFolders(
+                        new AuthorityDirectories(
                                 PATHS.intent(),
                                 PATHS.registrations("cloud1"),
                                 PATHS.authority("cloud1")));
-        assertThat(AuthoritySettings.of(load("cloud1", Intent.KUBERNETES)).folders())
-                .extracting(AuthorityFolders::cluster)
+        assertThat(AuthoritySettings.of(load("cloud1", IntentMode.KUBERNETES)).directories())
+                .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
                         new ClusterSource(
                                 new ApiAccess(PATHS.kubeconfig()),
@@ -47,8 +47,8 @@ class NodeConfigTest {
                                 0.1));
     }
 
-    private NodeSettings load(String node, Intent intent) throws IOException {
-        var file = folder.resolve(node + ".conf");
+    private NodeSettings load(String node, IntentMode intent) throws IOException {
+        var file = directory.resolve(node + ".conf");
         Files.writeString(file, NodeConfig.text(PATHS, node, intent));
         return NodeSettings.load(file);
     }

@@ -11,7 +11,7 @@ class PingOutputTest {
     private final PingOutput output = new PingOutput();
 
     @Test
-    void sequenceNumbersDecide() {
+    void detectsLossBySequenceNumber() {
         read(
                 """
                 PING 10.244.2.2 (10.244.2.2) 56(84) bytes of data.
@@ -34,13 +34,13 @@ class PingOutputTest {
         assertThat(report.longestGapMillis()).isEqualTo(102);
         assertThat(report.ttlChanges())
                 .containsExactly("ttl 61 to 62 at 4", "ttl 62 to 61 at 3", "ttl 61 to 62 at 6");
-        assertThat(output.highest()).isEqualTo(7);
+        assertThat(output.highestSequence()).isEqualTo(7);
         assertThat(output.answeredFrom(6)).isTrue();
         assertThat(output.answeredFrom(7)).isFalse();
     }
 
     @Test
-    void whatWasSentAfterTheStopDoesNotCount() {
+    void ignoresPingsSentAfterStop() {
         read(
                 """
                 [100.000] 64 bytes from 10.1.1.1: icmp_seq=1 ttl=61 time=0.9 ms
@@ -51,7 +51,7 @@ class PingOutputTest {
     }
 
     @Test
-    void summaryThatContradictsTheLinesVoidsTheCount() {
+    void throwsWhenSummaryIsMissingOrContradictsReplies() {
         read(
                 """
                 [100.000] 64 bytes from 10.1.1.1: icmp_seq=1 ttl=61 time=0.9 ms

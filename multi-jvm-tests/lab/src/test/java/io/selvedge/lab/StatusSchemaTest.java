@@ -20,26 +20,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StatusSchemaTest {
-    private static final String NODE = Labs.resource("status-edge1.json");
+    private static final String NODE = LabFixtures.resource("status-edge1.json");
 
     @Test
-    void aNodesOwnStatusIsAsTheSchemaSays() {
+    void nodeStatusMatchesSchema() {
         assertThat(JsonSchemas.violations("status.schema.json", NODE)).isEmpty();
     }
 
     @Test
-    void aLabWithANodeDownIsAsTheSchemaSays() throws IOException {
+    void labStatusWithStoppedNodeMatchesSchema() throws IOException {
         var member =
-                new Fabric.Member("edge9", List.of("edge"), "plant-a", "100.71.0.19", List.of());
+                new LabFabric.Member("edge9", List.of("edge"), "plant-a", "100.71.0.19", List.of());
         var known =
-                new Fabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
+                new LabFabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
         var fabric =
-                new Fabric(
+                new LabFabric(
                         "cloud1",
-                        Labs.guarded(),
+                        LabFixtures.protectedCidrs(),
                         new TreeMap<>(Map.of("edge9", member, "edge1", known)));
-        var nodes = new LinkedHashMap<String, @Nullable NodeAnswer>();
-        nodes.put("edge1", NodeAnswer.of(JSON.std.mapFrom(NODE)));
+        var nodes = new LinkedHashMap<String, @Nullable NodeStatusReply>();
+        nodes.put("edge1", NodeStatusReply.of(JSON.std.mapFrom(NODE)));
         nodes.put("edge9", null);
         var status =
                 new LabStatus(
@@ -47,7 +47,10 @@ class StatusSchemaTest {
                         fabric,
                         nodes,
                         new TreeMap<>(Map.of("edge1-a", "10.244.1.2")),
-                        new TreeSet<>(List.of(Cut.of("cloud", null), Cut.of("edge1", "edge4"))),
+                        new TreeSet<>(
+                                List.of(
+                                        NetworkCut.of("cloud", null),
+                                        NetworkCut.of("edge1", "edge4"))),
                         0);
         assertThat(
                         JsonSchemas.violations(
@@ -64,13 +67,17 @@ class StatusSchemaTest {
     }
 
     @Test
-    void aLabThatIsWellTellsOfNothingRefused() throws IOException {
+    void omitsRejectionsWhenLabIsHealthy() throws IOException {
         var member =
-                new Fabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
-        var fabric = new Fabric("cloud1", Labs.guarded(), new TreeMap<>(Map.of("edge1", member)));
-        var well = NODE.replace("\"health\": \"degraded\"", "\"health\": \"healthy\"");
-        var nodes = new LinkedHashMap<String, @Nullable NodeAnswer>();
-        nodes.put("edge1", NodeAnswer.of(JSON.std.mapFrom(well)));
+                new LabFabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
+        var fabric =
+                new LabFabric(
+                        "cloud1",
+                        LabFixtures.protectedCidrs(),
+                        new TreeMap<>(Map.of("edge1", member)));
+        var healthy = NODE.replace("\"health\": \"degraded\"", "\"health\": \"healthy\"");
+        var nodes = new LinkedHashMap<String, @Nullable NodeStatusReply>();
+        nodes.put("edge1", NodeStatusReply.of(JSON.std.mapFrom(healthy)));
         assertThat(new LabStatus("lab", fabric, nodes, new TreeMap<>(), new TreeSet<>(), 0).table())
                 .doesNotContain("refused", "dropped by edge1");
     }
@@ -87,15 +94,15 @@ class StatusSchemaTest {
         "\"acknowledged\": 17, \"acknowledged\": null",
         "\"fabricAddress\", \"fabricAdress\""
     })
-    void aWrongStatusIsNot(String right, String wrong) {
-        assertThat(NODE).contains(right);
-        assertThat(JsonSchemas.violations("status.schema.json", NODE.replace(right, wrong)))
+    void schemaRejectsInvalidStatus(String valid, String invalid) {
+        assertThat(NODE).contains(valid);
+        assertThat(JsonSchemas.violations("status.schema.json", NODE.replace(valid, invalid)))
                 .isNotEmpty();
     }
 
     @Test
-    void statusIsReadAsFarAsTheLabNeedsIt() throws IOException {
-        var status = NodeAnswer.of(JSON.std.mapFrom(NODE));
+    void parsesStatusFieldsThatLabUses() throws IOException {
+        var status = NodeStatusReply.of(JSON.std.mapFrom(NODE));
         assertThat(status.node()).isEqualTo("edge1");
         assertThat(status.health()).isEqualTo("degraded");
         var lan = Objects.requireNonNull(status.tunnel("edge2"));
@@ -103,8 +110,9 @@ class StatusSchemaTest {
         assertThat(lan.ids()).isEqualTo("ike 3 child 2");
         assertThat(lan.operations()).isEqualTo(-1);
         assertThat(status.operations()).containsKeys("ip", "nft", "cni", "ipsec");
-        assertThat(status.operations().get("nft")).isEqualTo(new NodeAnswer.Operations(12, "why"));
-        assertThat(status.refusals()).containsEntry("rate", 3L).hasSize(2);
+        assertThat(status.operations().get("nft"))
+                .isEqualTo(new NodeStatusReply.Operations(12, "why"));
+        assertThat(status.rejections()).containsEntry("rate", 3L).hasSize(2);
         assertThat(status.tunnel("edge3")).isNull();
     }
 }

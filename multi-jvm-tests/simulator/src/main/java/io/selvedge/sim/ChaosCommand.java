@@ -17,19 +17,22 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge simulate chaos}, which simulates small fabrics under network partitions, crashes, faulty drivers and misused keys. Exits with code 1 if an invariant is violated.
+ * Implements {@code selvedge simulate chaos}, which simulates small fabrics under network
+ * partitions, crashes, faulty drivers and misused keys. Exits with code 1 if an invariant is
+ * violated.
  */
 @Command(
         name = "chaos",
         description =
-                "Simulate small fabrics with random faults generated from seeds," + " and check the invariants.",
+                "Simulate small fabrics with random faults generated from seeds,"
+                        + " and check the invariants.",
         footer = {
             "  selvedge simulate chaos --seeds 1..1000",
             "  selvedge simulate chaos --seed 17 --shrink"
         })
 public final class ChaosCommand implements Callable<Integer> {
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})\\.\\.(\\d{1,18})");
-    private static final int SHRINK_RUNS = 400;
+    private static final int MAX_SHRINK_RUNS = 400;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -39,10 +42,14 @@ public final class ChaosCommand implements Callable<Integer> {
     @Option(
             names = "--seeds",
             paramLabel = "FROM..TO",
-            description = "Run a range of seeds and stop at the first invariant violation" + " (default: 1..100).")
+            description =
+                    "Run a range of seeds and stop at the first invariant violation"
+                            + " (default: 1..100).")
     private String seeds = "1..100";
 
-    @Option(names = "--shrink", description = "Reduce a failing scenario to the smallest one that still fails.")
+    @Option(
+            names = "--shrink",
+            description = "Reduce a failing scenario to the smallest one that still fails.")
     private boolean shrink;
 
     @Option(
@@ -55,24 +62,28 @@ public final class ChaosCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         long from;
         long to;
-        var one = seed;
-        if (one != null) {
-            from = one;
-            to = one;
+        var singleSeed = seed;
+        if (singleSeed != null) {
+            from = singleSeed;
+            to = singleSeed;
         } else {
             var range = RANGE.matcher(seeds);
             if (!range.matches()) {
                 throw new ParameterException(
-                        spec.commandLine(), "invalid --seeds value '" + seeds + "': expected FROM..TO, such as 1..1000");
+                        spec.commandLine(),
+                        "invalid --seeds value '"
+                                + seeds
+                                + "': expected FROM..TO, such as 1..1000");
             }
             from = Long.parseLong(range.group(1));
             to = Long.parseLong(range.group(2));
         }
         if (from > to) {
             throw new ParameterException(
-                    spec.commandLine(), "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
+                    spec.commandLine(),
+                    "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep = new Sweep(from, to, this::print);
+        var sweep = new SeedSweep(from, to, this::print);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();
@@ -84,16 +95,18 @@ public final class ChaosCommand implements Callable<Integer> {
         return ExitCode.FAILED.code();
     }
 
-    private void report(Outcome.Failed failed) throws IOException {
-        long broken = failed.scenario().seed();
+    private void report(SimulationResult.Failed failed) throws IOException {
+        long failedSeed = failed.scenario().seed();
         var out = spec.commandLine().getOut();
-        var told = failed;
+        var reported = failed;
         if (shrink) {
             print("shrinking the failing scenario");
-            told = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, this::print);
+            reported =
+                    ScenarioShrinker.shrink(
+                            failed, CodeUnderTest.PRODUCTION, MAX_SHRINK_RUNS, this::print);
         }
-        var lines = BreakReport.of(told, broken, CodeUnderTest.SHIPPED);
-        var file = report == null ? Path.of("chaos-" + broken + ".md") : report;
+        var lines = ViolationReport.of(reported, failedSeed, CodeUnderTest.PRODUCTION);
+        var file = report == null ? Path.of("chaos-" + failedSeed + ".md") : report;
         Files.write(file, lines);
         lines.stream().limit(shrink ? lines.size() : 5).forEach(out::println);
         out.println("report written to " + file.toAbsolutePath());

@@ -4,7 +4,7 @@ package io.selvedge.sim;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.sim.scale.Meter;
+import io.selvedge.sim.scale.ProgressMeter;
 import io.selvedge.sim.scale.ScaleRun;
 import io.selvedge.sim.scale.ScaleSettings;
 import java.io.Console;
@@ -23,12 +23,16 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Implements {@code selvedge simulate}, which measures the resource use and convergence time of a simulated fabric of a given size. Exits with code 1 if a change does not reach all nodes that should receive it.
+ * Implements {@code selvedge simulate}, which measures the resource use and convergence time of a
+ * simulated fabric of a given size. Exits with code 1 if a change does not reach all nodes that
+ * should receive it.
  */
 @Command(
         name = "simulate",
         subcommands = ChaosCommand.class,
-        description = "Simulate gossip among thousands of nodes in virtual time, and measure" + " convergence and traffic.",
+        description =
+                "Simulate gossip among thousands of nodes in virtual time, and measure"
+                        + " convergence and traffic.",
         footer = {
             "  selvedge simulate",
             "  selvedge simulate --nodes 5000 --sites 300 --loss 5%% -o json"
@@ -42,30 +46,41 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--sites", description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
     private int sites = 100;
 
-    @Option(names = "--community", description = "Number of members per Community (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--community",
+            description = "Number of members per Community (default: ${DEFAULT-VALUE}).")
     private int community = 100;
 
     @Option(
             names = "--loss",
-            converter = Share.class,
+            converter = RateConverter.class,
             description = "Datagram loss rate, such as 0.01 or 1%% (default: ${DEFAULT-VALUE}).")
     private double loss = 0.01;
 
-    @Option(names = "--seed", description = "Seed for all random choices (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--seed",
+            description = "Seed for all random choices (default: ${DEFAULT-VALUE}).")
     private long seed = 1;
 
     @Option(
             names = "--duration",
-            converter = Span.class,
-            description = "Virtual time for which idle traffic is measured, such as 90s or 5m" + " (default: 60s).")
+            converter = DurationConverter.class,
+            description =
+                    "Virtual time for which idle traffic is measured, such as 90s or 5m"
+                            + " (default: 60s).")
     private Duration duration = Duration.ofSeconds(60);
 
     @Option(
             names = "--partition-hours",
-            description = "Also partition the fabric into two halves for this many hours" + " (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Also partition the fabric into two halves for this many hours"
+                            + " (default: ${DEFAULT-VALUE}).")
     private double partitionHours;
 
-    @Option(names = "--naive", description = "Measure a naive design in which every node replicates all records, for comparison.")
+    @Option(
+            names = "--naive",
+            description =
+                    "Measure a naive design in which every node replicates all records, for comparison.")
     private boolean naive;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -73,7 +88,7 @@ public final class SimulateCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var line = spec.commandLine();
-        var report = ScaleRun.measure(settings(), new Meter(line.getErr(), isTerminal()));
+        var report = ScaleRun.measure(settings(), new ProgressMeter(line.getErr(), isTerminal()));
         output.print(line.getOut(), report::table, report::document);
         return (report.isComplete() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
@@ -89,8 +104,8 @@ public final class SimulateCommand implements Callable<Integer> {
                     duration,
                     Duration.ofSeconds(Math.round(partitionHours * 3_600)),
                     naive);
-        } catch (IllegalArgumentException refused) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(refused.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -98,10 +113,8 @@ public final class SimulateCommand implements Callable<Integer> {
         return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }
 
-    /**
-     * Parses a command-line rate given as a fraction (0.01) or as a percentage (1%).
-     */
-    private static final class Share implements ITypeConverter<Double> {
+    /** Parses a command-line rate given as a fraction (0.01) or as a percentage (1%). */
+    private static final class RateConverter implements ITypeConverter<Double> {
         @Override
         public Double convert(String text) {
             boolean percent = text.endsWith("%");
@@ -111,23 +124,29 @@ public final class SimulateCommand implements Callable<Integer> {
                 return percent ? number / 100 : number;
             } catch (NumberFormatException notANumber) {
                 throw new TypeConversionException(
-                        "'" + text + "' is not a valid rate; use a fraction such as 0.01 or a" + " percentage such as 1%");
+                        "'"
+                                + text
+                                + "' is not a valid rate; use a fraction such as 0.01 or a"
+                                + " percentage such as 1%");
             }
         }
     }
 
     /**
-     * Parses a command-line duration given in seconds, minutes or hours. A number without a unit means seconds.
+     * Parses a command-line duration given in seconds, minutes or hours. A number without a unit
+     * means seconds.
      */
-    private static final class Span implements ITypeConverter<Duration> {
-        private static final Pattern SPAN = Pattern.compile("(\\d{1,9})([smh]?)");
+    private static final class DurationConverter implements ITypeConverter<Duration> {
+        private static final Pattern DURATION_PATTERN = Pattern.compile("(\\d{1,9})([smh]?)");
 
         @Override
         public Duration convert(String text) {
-            var matcher = SPAN.matcher(text.toLowerCase(Locale.ROOT));
+            var matcher = DURATION_PATTERN.matcher(text.toLowerCase(Locale.ROOT));
             if (!matcher.matches()) {
                 throw new TypeConversionException(
-                        "'" + text + "' is not a valid duration; use a value such as 90s, 5m or 1h");
+                        "'"
+                                + text
+                                + "' is not a valid duration; use a value such as 90s, 5m or 1h");
             }
             long number = Long.parseLong(matcher.group(1));
             return switch (matcher.group(2)) {

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A deliberate change to one source file that violates a property of the system.
+ *
  * @param file the source file, relative to the project directory
  * @param from the text to replace, which must occur exactly once in the file
- * @param test the source file of the test that must catch the mutant, or null if any test of the core may catch it
+ * @param test the source file of the test that must catch the mutant, or null if any test of the
+ *     core may catch it
  */
 record Mutant(String name, String breaks, Path file, String from, String to, @Nullable Path test) {
     private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
 
-    /**
-     * Reads a list of mutants. The header of {@code mutants.txt} describes the format.
-     */
+    /** Reads a list of mutants. The header of {@code mutants.txt} describes the format. */
     static List<Mutant> read(Path list) throws IOException {
         var mutants = new ArrayList<Mutant>();
         for (var block : BLOCK.splitAsStream(Files.readString(list)).toList()) {
@@ -57,15 +57,14 @@ record Mutant(String name, String breaks, Path file, String from, String to, @Nu
                 test);
     }
 
-    /**
-     * Returns the content of the source file with the mutation applied.
-     */
+    /** Returns the content of the source file with the mutation applied. */
     String source(Path project) throws IOException {
         var source = Files.readString(project.resolve(file));
         int at = source.indexOf(from);
         if (at < 0 || source.indexOf(from, at + 1) >= 0) {
             throw new IOException(
-                    ("mutant %s: the text to replace does not occur exactly once in" + " %s; update mutants.txt")
+                    ("mutant %s: the text to replace does not occur exactly once in"
+                                    + " %s; update mutants.txt")
                             .formatted(name, file));
         }
         return source.substring(0, at) + to + source.substring(at + from.length());

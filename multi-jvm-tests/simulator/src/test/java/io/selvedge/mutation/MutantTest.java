@@ -12,10 +12,11 @@ class MutantTest {
     private static final Path PROJECT = Path.of("../..");
 
     /**
-     * Detects outdated mutants early. Otherwise only the slow mutation test suite would report them.
+     * Detects outdated mutants early. Otherwise only the slow mutation test suite would report
+     * them.
      */
     @Test
-    void whatEachChangesStandsInTheSources() throws IOException {
+    void everyMutantAppliesToCurrentSources() throws IOException {
         var mutants = Mutant.read(PROJECT.resolve(Mutations.LIST));
 
         assertThat(mutants).hasSizeGreaterThanOrEqualTo(50);

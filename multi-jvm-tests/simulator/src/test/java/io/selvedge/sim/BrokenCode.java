@@ -25,51 +25,43 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/**
- * Variants of the code under test that each contain one deliberate bug.
- */
+/** Variants of the code under test that each contain one deliberate bug. */
 final class BrokenCode {
     private BrokenCode() {}
 
-    /**
-     * A variant that computes the plan from other records than those that the node trusts.
-     */
-    private interface OtherBelief extends CodeUnderTest {
-        List<DecodedRecord> twist(List<DecodedRecord> held, RecordKey authority);
+    /** A variant that computes the plan from other records than those that the node trusts. */
+    private interface WrongRecords extends CodeUnderTest {
+        List<DecodedRecord> distort(List<DecodedRecord> records, RecordKey authority);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            var right = CodeUnderTest.super.planner(node);
+            var correct = CodeUnderTest.super.planner(node);
             return _ -> {
-                var held = node.held().statements();
+                var records = node.records().decoded();
                 var authority =
-                        held.stream()
+                        records.stream()
                                 .filter(each -> each.payload() instanceof Payload.FabricSettings)
                                 .findFirst()
                                 .orElseThrow()
                                 .header()
                                 .writer();
-                return right.apply(View.of(twist(held, authority), node.world().root()));
+                return correct.apply(View.of(distort(records, authority), node.world().root()));
             };
         }
     }
 
-    /**
-     * A variant that modifies the plan that the correct code computes.
-     */
-    private interface OtherPlan extends CodeUnderTest {
-        Plan twist(Plan plan);
+    /** A variant that modifies the plan that the correct code computes. */
+    private interface WrongPlan extends CodeUnderTest {
+        Plan distort(Plan plan);
 
         @Override
         default Function<View, Plan> planner(SimNode node) {
-            return CodeUnderTest.super.planner(node).andThen(this::twist);
+            return CodeUnderTest.super.planner(node).andThen(this::distort);
         }
     }
 
-    /**
-     * A variant that changes the order in which effects are executed.
-     */
-    private interface OtherOrder extends CodeUnderTest {
+    /** A variant that changes the order in which effects are executed. */
+    private interface WrongEffectOrder extends CodeUnderTest {
         Predicate<FabricEffect> first();
 
         @Override
@@ -82,18 +74,19 @@ final class BrokenCode {
     }
 
     /**
-     * Returns code that ignores revocations. It also keeps using deleted records, because a node deletes a grant as soon as its key is revoked.
+     * Returns code that ignores revocations. It also keeps using deleted records, because a node
+     * deletes a grant as soon as its key is revoked.
      */
     static CodeUnderTest thatForgetsRevocations() {
-        var onceHeld = new HashMap<Slot, DecodedRecord>();
-        return (OtherBelief)
-                (held, _) -> {
-                    held.stream()
+        var everStored = new HashMap<Slot, DecodedRecord>();
+        return (WrongRecords)
+                (records, _) -> {
+                    records.stream()
                             .filter(each ->
                                     !(each.payload() instanceof Payload.Revocation)
                                             && !(each.payload() instanceof Payload.Roster))
-                            .forEach(each -> onceHeld.put(slot(each.header()), each));
-                    return List.copyOf(onceHeld.values());
+                            .forEach(each -> everStored.put(slot(each.header()), each));
+                    return List.copyOf(everStored.values());
                 };
     }
 
@@ -101,18 +94,18 @@ final class BrokenCode {
         return new Slot(header.scope(), header.type(), header.subject(), header.writer());
     }
 
-    static CodeUnderTest thatLetsEverybodyPass() {
-        return (OtherPlan)
+    static CodeUnderTest thatAllowsAllPodTraffic() {
+        return (WrongPlan)
                 plan -> {
                     if (plan.filter().isEmpty()) {
                         return plan;
                     }
                     var filter = new TreeMap<>(plan.filter());
-                    var why = filter.firstEntry().getValue().reason();
+                    var reason = filter.firstEntry().getValue().reason();
                     for (int from = 0; from < 4; from++) {
                         for (int to = 0; to < 4; to++) {
                             var pair = new FilterResource.Pair(pods(from), pods(to));
-                            filter.put(pair.key(), new Planned<>(pair, why));
+                            filter.put(pair.key(), new Planned<>(pair, reason));
                         }
                     }
                     return withFilter(plan, filter);
@@ -120,21 +113,23 @@ final class BrokenCode {
     }
 
     /**
-     * Returns code that treats the highest version of a node's grant as signed by the authority, regardless of its actual writer.
+     * Returns code that treats the highest version of a node's grant as signed by the authority,
+     * regardless of its actual writer.
      */
     static CodeUnderTest thatTrustsAnyGrant() {
-        return (OtherBelief)
-                (held, authority) -> {
+        return (WrongRecords)
+                (records, authority) -> {
                     var grants = new TreeMap<Subject, DecodedRecord>();
-                    held.stream()
+                    records.stream()
                             .filter(each -> each.payload() instanceof Payload.NodeGrant)
                             .sorted(Comparator.comparing(each -> each.header().version()))
                             .forEach(each -> grants.put(each.header().subject(), each));
                     return Stream.concat(
-                                    held.stream()
+                                    records.stream()
                                             .filter(each ->
                                                     !(each.payload() instanceof Payload.NodeGrant)),
-                                    grants.values().stream().map(each -> by(authority, each)))
+                                    grants.values().stream()
+                                            .map(each -> withWriter(authority, each)))
                             .toList();
                 };
     }
@@ -148,8 +143,8 @@ final class BrokenCode {
         };
     }
 
-    static CodeUnderTest thatLeavesRoutesOpen() {
-        return (OtherPlan)
+    static CodeUnderTest thatOmitsUnreachableRoutes() {
+        return (WrongPlan)
                 plan -> {
                     var ip = new TreeMap<>(plan.ip());
                     ip.keySet().removeIf(key -> key.startsWith("unreachable"));
@@ -167,42 +162,42 @@ final class BrokenCode {
     }
 
     static CodeUnderTest thatInstallsNoFilter() {
-        return (OtherPlan) plan -> withFilter(plan, new TreeMap<>());
+        return (WrongPlan) plan -> withFilter(plan, new TreeMap<>());
     }
 
     static CodeUnderTest thatStoresNothing() {
         return new CodeUnderTest() {
             @Override
-            public boolean keepsRecords() {
+            public boolean persistsRecords() {
                 return false;
             }
         };
     }
 
-    static CodeUnderTest thatReservesNothing() {
+    static CodeUnderTest thatReservesNoVersions() {
         return new CodeUnderTest() {
             @Override
-            public boolean keepsReservations() {
+            public boolean persistsReservations() {
                 return false;
             }
         };
     }
 
     static CodeUnderTest thatSendsBeforeItStores() {
-        return (OtherOrder) () -> FabricEffect.Send.class::isInstance;
+        return (WrongEffectOrder) () -> FabricEffect.Send.class::isInstance;
     }
 
-    static CodeUnderTest thatTellsNobody() {
+    static CodeUnderTest thatSendsNothing() {
         return new CodeUnderTest() {
             @Override
-            public boolean does(FabricEffect effect) {
+            public boolean executes(FabricEffect effect) {
                 return !(effect instanceof FabricEffect.Send);
             }
         };
     }
 
-    private static DecodedRecord by(RecordKey writer, DecodedRecord said) {
-        var header = said.header();
+    private static DecodedRecord withWriter(RecordKey writer, DecodedRecord original) {
+        var header = original.header();
         return new DecodedRecord(
                 new Header(
                         header.type(),
@@ -211,7 +206,7 @@ final class BrokenCode {
                         header.scope(),
                         header.version(),
                         header.publication()),
-                said.payload());
+                original.payload());
     }
 
     private static Cidr pods(int node) {

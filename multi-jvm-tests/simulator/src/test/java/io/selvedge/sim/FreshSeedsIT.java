@@ -7,20 +7,18 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates whole fabrics under faults, with seeds derived from the seed of the test run.
- */
+/** Simulates whole fabrics under faults, with seeds derived from the seed of the test run. */
 @Tag("search")
 class FreshSeedsIT {
     /** The number of seeds. {@code ./selvedge simulate chaos} runs longer searches. */
-    private static final int FRESH = Integer.getInteger("selvedge.sim.fresh", 40);
+    private static final int SEED_COUNT = Integer.getInteger("selvedge.sim.fresh", 40);
 
     @Test
-    void everythingHoldsForFreshSeeds() throws IOException {
+    void violatesNoInvariantWithFreshSeeds() throws IOException {
         long from = 1_000_000L + TestRun.seed();
         SimulationIT.print("fresh seeds from " + from);
-        var sweep = new Sweep(from, from + FRESH - 1, SimulationIT::print);
-        SimulationIT.assertNothingBroke(sweep.run());
+        var sweep = new SeedSweep(from, from + SEED_COUNT - 1, SimulationIT::print);
+        SimulationIT.assertNoViolation(sweep.run());
         SimulationIT.print(sweep.summary());
     }
 }

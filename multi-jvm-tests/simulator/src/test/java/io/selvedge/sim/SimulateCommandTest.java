@@ -26,28 +26,28 @@ class SimulateCommandTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void aSmallFabricAgreesAndItsFiguresAreAsTheSchemaSays() throws IOException {
-        var figures = measure(SMALL + " --loss 5% --partition-hours 0.02 -o json");
+    void smallFabricConvergesAndResultsMatchSchema() throws IOException {
+        var results = measure(SMALL + " --loss 5% --partition-hours 0.02 -o json");
         assertThat(JsonSchemas.violations("scale.schema.json", out.toString())).isEmpty();
-        assertThat(figures).containsEntry("nodes", 60).containsEntry("loss", 0.05);
-        for (var spreads : new String[] {"convergence", "fabricWide"}) {
-            assertThat(number(figures, spreads, "p50Seconds")).isPositive();
-            assertThat(number(figures, spreads, "p99Seconds"))
-                    .isBetween(number(figures, spreads, "p50Seconds"), 10.0);
-            assertThat(number(figures, spreads, "incomplete")).isZero();
-            assertThat(number(figures, spreads, "bytesPerChange")).isPositive();
+        assertThat(results).containsEntry("nodes", 60).containsEntry("loss", 0.05);
+        for (var section : new String[] {"convergence", "fabricWide"}) {
+            assertThat(number(results, section, "p50Seconds")).isPositive();
+            assertThat(number(results, section, "p99Seconds"))
+                    .isBetween(number(results, section, "p50Seconds"), 10.0);
+            assertThat(number(results, section, "incomplete")).isZero();
+            assertThat(number(results, section, "bytesPerChange")).isPositive();
         }
-        assertThat(number(figures, "convergence", "nodes")).isBetween(20.0, 59.0);
-        assertThat(number(figures, "fabricWide", "nodes")).isEqualTo(60);
-        assertThat(number(figures, "idleBytesPerSecond")).isBetween(1.0, 10_000.0);
-        assertThat(number(figures, "heapBytesPerNode")).isBetween(10_000.0, 4e6);
-        assertThat(number(figures, "plan", "fullMillis")).isPositive();
-        assertThat(number(figures, "heal", "seconds")).isBetween(0.1, 10.0);
+        assertThat(number(results, "convergence", "nodes")).isBetween(20.0, 59.0);
+        assertThat(number(results, "fabricWide", "nodes")).isEqualTo(60);
+        assertThat(number(results, "idleBytesPerSecond")).isBetween(1.0, 10_000.0);
+        assertThat(number(results, "heapBytesPerNode")).isBetween(10_000.0, 4e6);
+        assertThat(number(results, "plan", "fullMillis")).isPositive();
+        assertThat(number(results, "heal", "seconds")).isBetween(0.1, 10.0);
         assertThat(err.toString()).contains("building 60 nodes");
     }
 
     @Test
-    void theSameSeedGivesTheSameFabricAndAnotherDoesNot() throws IOException {
+    void resultsAreDeterminedBySeed() throws IOException {
         var first = withoutTimings(measure(TINY + " --seed 7 -o json"));
         var second = withoutTimings(measure(TINY + " --seed 7 -o json"));
         assertThat(second).isEqualTo(first);
@@ -56,7 +56,7 @@ class SimulateCommandTest {
     }
 
     @Test
-    void aPersonReadsATable() {
+    void printsTableByDefault() {
         assertThat(run(SMALL + " --naive --partition-hours 0.01")).isZero();
         assertThat(out.toString())
                 .startsWith("60 nodes on 12 sites, Communities of 20, 1 % loss, seed 1, the naive")
@@ -79,9 +79,9 @@ class SimulateCommandTest {
         "--duration 0, --duration PT0S: give from 1s to 24h",
         "--partition-hours -1, --partition-hours -1.0: give from 0 to 24"
     })
-    void whatCannotBeMeasuredIsRefusedWithTheFix(String options, String says) {
+    void rejectsInvalidOptionAndSuggestsFix(String options, String expectedError) {
         assertThat(run(options)).isEqualTo(2);
-        assertThat(err.toString()).contains(says);
+        assertThat(err.toString()).contains(expectedError);
         assertThat(out.toString()).isEmpty();
     }
 
@@ -98,24 +98,24 @@ class SimulateCommandTest {
                 .execute(options.split(" "));
     }
 
-    private static Map<String, Object> withoutTimings(Map<String, Object> figures) {
-        assertThat(figures.remove("plan")).isNotNull();
-        assertThat(figures.remove("heapBytesPerNode")).isNotNull();
-        assertThat(part(figures, "run").remove("wallSeconds")).isNotNull();
-        assertThat(part(figures, "run").remove("peakHeapBytes")).isNotNull();
-        return figures;
+    private static Map<String, Object> withoutTimings(Map<String, Object> results) {
+        assertThat(results.remove("plan")).isNotNull();
+        assertThat(results.remove("heapBytesPerNode")).isNotNull();
+        assertThat(part(results, "run").remove("wallSeconds")).isNotNull();
+        assertThat(part(results, "run").remove("peakHeapBytes")).isNotNull();
+        return results;
     }
 
-    private static double number(Map<String, Object> figures, String key) {
-        return ((Number) Objects.requireNonNull(figures.get(key))).doubleValue();
+    private static double number(Map<String, Object> results, String key) {
+        return ((Number) Objects.requireNonNull(results.get(key))).doubleValue();
     }
 
-    private static double number(Map<String, Object> figures, String part, String key) {
-        return number(part(figures, part), key);
+    private static double number(Map<String, Object> results, String part, String key) {
+        return number(part(results, part), key);
     }
 
     @SuppressWarnings("unchecked") // a JSON object is a map with string keys
-    private static Map<String, Object> part(Map<String, Object> figures, String key) {
-        return (Map<String, Object>) Objects.requireNonNull(figures.get(key));
+    private static Map<String, Object> part(Map<String, Object> results, String key) {
+        return (Map<String, Object>) Objects.requireNonNull(results.get(key));
     }
 }

@@ -19,77 +19,82 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates whole fabrics under faults, with fixed seeds and with seeds that have failed in the past.
+ * Simulates whole fabrics under faults, with fixed seeds and with seeds that have failed in the
+ * past.
  */
 @Tag("simulator")
 class SimulationIT {
     /** The number of fixed seeds. */
-    private static final int FIXED =
+    private static final int FIXED_SEED_COUNT =
             Integer.getInteger("selvedge.sim.fixed", TestRun.isFull() ? 300 : 20);
 
     /** The number of simulations without faults. */
-    private static final int CALM =
+    private static final int FAULT_FREE_SEED_COUNT =
             Integer.getInteger("selvedge.sim.calm", TestRun.isFull() ? 30 : 3);
 
     /**
-     * The maximum 99th percentile of the time from the last healed fault until all replicas agree, including simulations with packet loss.
+     * The maximum 99th percentile of the time from the last healed fault until all replicas agree,
+     * including simulations with packet loss.
      */
-    private static final double EQUAL_P99_SECONDS = 10;
+    private static final double MAX_CONVERGENCE_P99_SECONDS = 10;
 
     private static final int SHRINK_RUNS = 200;
 
     @Test
-    void everythingHeldForSeedsThatBrokeBefore() throws IOException {
+    void violatesNoInvariantWithRegressionSeeds() throws IOException {
         for (long seed : regressions()) {
-            if (Simulation.of(seed) instanceof Outcome.Failed failed) {
-                assertNothingBroke(failed);
+            if (Simulation.of(seed) instanceof SimulationResult.Failed failed) {
+                assertNoViolation(failed);
             }
         }
     }
 
     @Test
-    void everythingHoldsForFixedSeeds() throws IOException {
-        var sweep = new Sweep(1, FIXED, SimulationIT::print);
-        assertNothingBroke(sweep.run());
-        assertThat(sweep.held()).isEqualTo(FIXED);
-        assertThat(sweep.equalAfter().p99Seconds()).isLessThanOrEqualTo(EQUAL_P99_SECONDS);
+    void violatesNoInvariantWithFixedSeeds() throws IOException {
+        var sweep = new SeedSweep(1, FIXED_SEED_COUNT, SimulationIT::print);
+        assertNoViolation(sweep.run());
+        assertThat(sweep.passed()).isEqualTo(FIXED_SEED_COUNT);
+        assertThat(sweep.convergenceTimes().p99Seconds())
+                .isLessThanOrEqualTo(MAX_CONVERGENCE_P99_SECONDS);
     }
 
     @Test
-    void nobodyLosesAConnectionWhereNothingGoesWrong() throws IOException {
-        for (long seed = 1; seed <= CALM; seed++) {
-            if (Simulation.run(ScenarioGenerator.calm(seed), CodeUnderTest.SHIPPED, 0)
-                    instanceof Outcome.Failed failed) {
-                assertNothingBroke(failed);
+    void losesNoConnectionWithoutFaults() throws IOException {
+        for (long seed = 1; seed <= FAULT_FREE_SEED_COUNT; seed++) {
+            if (Simulation.run(ScenarioGenerator.faultFree(seed), CodeUnderTest.PRODUCTION, 0)
+                    instanceof SimulationResult.Failed failed) {
+                assertNoViolation(failed);
             }
         }
     }
 
     @Test
-    void equalSeedsAreEqualWorlds() {
+    void sameSeedProducesSameOutcome() {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(Simulation.of(seed)).isEqualTo(Simulation.of(seed));
         }
     }
 
     /**
-     * Fails the test if the simulation violated an invariant. Shrinks the scenario first, and writes the full report to the failure message and to a file.
+     * Fails the test if the simulation violated an invariant. Shrinks the scenario first, and
+     * writes the full report to the failure message and to a file.
      */
-    static void assertNothingBroke(Outcome.@Nullable Failed failed) throws IOException {
+    static void assertNoViolation(SimulationResult.@Nullable Failed failed) throws IOException {
         if (failed == null) {
             return;
         }
         long seed = failed.scenario().seed();
         print("seed " + seed + " violated the invariant: " + failed.invariant());
-        var shrunk = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, _ -> {});
-        var report = BreakReport.of(shrunk, seed, CodeUnderTest.SHIPPED);
+        var shrunk =
+                ScenarioShrinker.shrink(failed, CodeUnderTest.PRODUCTION, SHRINK_RUNS, _ -> {});
+        var report = ViolationReport.of(shrunk, seed, CodeUnderTest.PRODUCTION);
         var target = Files.createDirectories(Path.of("target"));
         Files.write(target.resolve("chaos-" + seed + ".md"), report);
         throw new AssertionError(String.join("\n", report));
     }
 
     @SuppressWarnings("SystemOut") // prints immediately, so that the seeds are known even if the
-                                   // run is killed
+    // run is killed
     static void print(String progress) {
         System.out.println(progress);
     }

@@ -21,8 +21,14 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A JUnit extension that recreates the fixture shared by the tests of a class, such as a lab, after a test has failed. A failed test may leave a node stopped or a link cut, which would make the later tests fail too.
- * <p>The extension calls the class's {@link AfterAll} methods after the failed test, and its {@link BeforeAll} methods before the next test. A teardown failure is reported with the failed test. If the setup fails, the remaining tests are reported as skipped. Every test of the class must be able to start from a new fixture. Tests of one class must not run concurrently.
+ * A JUnit extension that recreates the fixture shared by the tests of a class, such as a lab, after
+ * a test has failed. A failed test may leave a node stopped or a link cut, which would make the
+ * later tests fail too.
+ *
+ * <p>The extension calls the class's {@link AfterAll} methods after the failed test, and its {@link
+ * BeforeAll} methods before the next test. A teardown failure is reported with the failed test. If
+ * the setup fails, the remaining tests are reported as skipped. Every test of the class must be
+ * able to start from a new fixture. Tests of one class must not run concurrently.
  */
 public class ResetAfterFailure
         implements BeforeEachCallback, AfterEachCallback, InvocationInterceptor {
@@ -69,7 +75,8 @@ public class ResetAfterFailure
     }
 
     /**
-     * Called after the fixture has been torn down, so that subclasses can reset state that an extension has set up. The default implementation does nothing.
+     * Called after the fixture has been torn down, so that subclasses can reset state that an
+     * extension has set up. The default implementation does nothing.
      */
     protected void afterTearDown(ExtensionContext context) {}
 

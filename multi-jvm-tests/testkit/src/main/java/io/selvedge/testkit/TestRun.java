@@ -9,7 +9,9 @@ public final class TestRun {
     private TestRun() {}
 
     /**
-     * Returns the seed from which tests generate random cases: 1 at the default level, a random seed with {@code --full}, or the value of {@code --seed}. The seed is between 1 and 999,999,999.
+     * Returns the seed from which tests generate random cases: 1 at the default level, a random
+     * seed with {@code --full}, or the value of {@code --seed}. The seed is between 1 and
+     * 999,999,999.
      */
     public static int seed() {
         return Integer.getInteger("selvedge.test.seed", 1);

@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.node.FastPathArgs;
-import io.selvedge.cli.node.NodeSocket;
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricApi;
@@ -31,51 +31,51 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * A client for the authority's API. Connects to the Unix socket of a local node or a lab node, or to a remote cloud node over HTTPS.
+ * A client for the authority's API. Connects to the Unix socket of a local node or a lab node, or
+ * to a remote cloud node over HTTPS.
  */
 final class AuthorityClient implements FabricApi {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @Mixin private final NodeSocket node;
+    @Mixin private final NodeSocketClient node;
 
     @Option(
             names = "--api",
             paramLabel = "URL",
-            description = "URL of any cloud node's API, as https://address:port. Requires --enrolment.")
+            description =
+                    "URL of any cloud node's API, as https://address:port. Requires --enrolment.")
     private @Nullable URI api;
 
     @Option(
             names = "--enrolment",
             paramLabel = "DIR",
             description = "Enrollment directory that contains the client certificate for --api.")
-    private @Nullable Path enrolment;
+    private @Nullable Path enrollmentDir;
 
     @Mixin private final LabSelector lab;
 
     AuthorityClient() {
-        this(new NodeSocket(), null);
+        this(new NodeSocketClient(), null);
     }
 
-    /**
-     * Creates a client for the node or lab that the command-line arguments select.
-     */
+    /** Creates a client for the node or lab that the command-line arguments select. */
     AuthorityClient(FastPathArgs question) {
-        this(new NodeSocket(question), question.whom().get("--lab"));
+        this(new NodeSocketClient(question), question.targetOptions().get("--lab"));
     }
 
     /**
      * @param lab the value of {@code --lab} if the caller has already parsed it, or null
      */
-    AuthorityClient(NodeSocket node, @Nullable String lab) {
+    AuthorityClient(NodeSocketClient node, @Nullable String lab) {
         this.node = node;
         this.lab = Selvedge.extension().labSelector(lab);
     }
 
     @Override
-    public Map<?, ?> ask(String question, SequencedMap<String, String> parameters)
+    public Map<?, ?> query(String question, SequencedMap<String, String> parameters)
             throws IOException {
-        return api == null && enrolment == null
-                ? NodeSocket.ask(
+        return api == null && enrollmentDir == null
+                ? NodeSocketClient.query(
                         Set.of("service", "resolve").contains(question)
                                 ? socket(parameters.get("from"))
                                 : socket(null),
@@ -86,6 +86,7 @@ final class AuthorityClient implements FabricApi {
 
     /**
      * Sends a GET request to the authority and returns the response body.
+     *
      * @throws CommandException if no target is configured or the request is rejected
      */
     Map<?, ?> get(String path, Map<String, String> parameters) throws IOException {
@@ -94,46 +95,51 @@ final class AuthorityClient implements FabricApi {
                         .map(each -> each.getKey() + "=" + encode(each.getValue()))
                         .collect(Collectors.joining("&"));
         var target = query.isEmpty() ? path : path + "?" + query;
-        if (api != null && enrolment != null) {
-            return overHttps(api, enrolment, target);
+        if (api != null && enrollmentDir != null) {
+            return overHttps(api, enrollmentDir, target);
         }
-        if (api != null || enrolment != null) {
+        if (api != null || enrollmentDir != null) {
             throw new CommandException(
-                    ExitCode.USAGE, "--api and --enrolment must be used together; add the missing option");
+                    ExitCode.USAGE,
+                    "--api and --enrolment must be used together; add the missing option");
         }
-        return NodeSocket.line(socket(null), "GET " + target);
+        return NodeSocketClient.line(socket(null), "GET " + target);
     }
 
     /**
-     * Returns the socket to query about the given node. A lab node is queried directly, so that it can respond even while it is disconnected from the cloud.
+     * Returns the socket to query about the given node. A lab node is queried directly, so that it
+     * can respond even while it is disconnected from the cloud.
      */
-    private Path socket(@Nullable String of) {
+    private Path socket(@Nullable String nodeName) {
         var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
-        return local.or(() -> lab.socket(of))
+        return local.or(() -> lab.socket(nodeName))
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
                                 "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrolment FOLDER%s"
-                                        .formatted(NodeSettings.INSTALLED, lab.usageHint())));
+                                        .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 
-    private static Map<?, ?> overHttps(URI api, Path enrolment, String target) throws IOException {
+    private static Map<?, ?> overHttps(URI api, Path enrollmentDir, String target)
+            throws IOException {
         if (!"https".equals(api.getScheme())) {
             throw new CommandException(
-                    ExitCode.USAGE, "invalid --api URL %s: the API supports only https".formatted(api));
+                    ExitCode.USAGE,
+                    "invalid --api URL %s: the API supports only https".formatted(api));
         }
-        var request = HttpRequest.newBuilder(api.resolve(target)).timeout(PATIENCE).build();
+        var request = HttpRequest.newBuilder(api.resolve(target)).timeout(TIMEOUT).build();
         try (var client =
                 HttpClient.newBuilder()
-                        .sslContext(TlsContexts.of(TlsStores.in(enrolment)))
-                        .sslParameters(TlsContexts.newestAlone())
-                        .connectTimeout(PATIENCE)
+                        .sslContext(TlsContexts.of(TlsStores.in(enrollmentDir)))
+                        .sslParameters(TlsContexts.tls13Only())
+                        .connectTimeout(TIMEOUT)
                         .version(HttpClient.Version.HTTP_1_1)
                         .build()) {
             var answer =
                     client.send(
                             request,
-                            BodyHandlers.limiting(BodyHandlers.ofString(), LineClient.ANSWER_MAX));
+                            BodyHandlers.limiting(
+                                    BodyHandlers.ofString(), LineClient.MAX_RESPONSE_BYTES));
             return FabricApi.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

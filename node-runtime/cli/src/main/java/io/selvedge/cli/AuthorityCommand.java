@@ -8,7 +8,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.AuthorityDirectory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge authority}, which backs up and restores the authority's journal and keys.
+ * Implements {@code selvedge authority}, which backs up and restores the authority's journal and
+ * keys.
  */
 @Command(
         name = "authority",
@@ -36,7 +37,9 @@ final class AuthorityCommand extends CommandGroup {
 
     @Command(
             name = "export",
-            description = "Export the authority's journal to a backup file. The authority can" + " keep running.",
+            description =
+                    "Export the authority's journal to a backup file. The authority can"
+                            + " keep running.",
             footer = {
                 "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
                 "  selvedge authority export --config /etc/selvedge/node.conf --with-key backup.gz"
@@ -44,19 +47,24 @@ final class AuthorityCommand extends CommandGroup {
     int export(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
-            @Parameters(paramLabel = "FILE", description = "Backup file to create. It is compressed if the name ends in .gz.")
+            @Parameters(
+                            paramLabel = "FILE",
+                            description =
+                                    "Backup file to create. It is compressed if the name ends in .gz.")
                     Path file)
             throws IOException {
-        var place = options.place();
+        var location = options.location();
         var passphrase = key.passphrase();
-        long rows = place.export(file, passphrase);
+        long rows = location.export(file, passphrase);
         CommandSummary.print(
                 out(),
                 "created and verified backup %s: %,d rows from journal %s, fabric %s"
-                        .formatted(file, rows, place.journal(), place.cluster()),
-                secrets(passphrase != null, place.secrets().areWhole()),
+                        .formatted(file, rows, location.journal(), location.cluster()),
+                describeSecrets(passphrase != null, location.secrets().includesCa()),
                 "store the backup on another host, so that it survives the loss of this one",
-                "to restore the backup, run: selvedge authority import " + (passphrase == null ? "" : "--with-key --passphrase-file FILE ") + file);
+                "to restore the backup, run: selvedge authority import "
+                        + (passphrase == null ? "" : "--with-key --passphrase-file FILE ")
+                        + file);
         return 0;
     }
 
@@ -67,18 +75,23 @@ final class AuthorityCommand extends CommandGroup {
     int restore(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
-            @Parameters(paramLabel = "FILE", description = "Backup file created by 'selvedge authority export'.") Path file)
+            @Parameters(
+                            paramLabel = "FILE",
+                            description = "Backup file created by 'selvedge authority export'.")
+                    Path file)
             throws IOException {
-        var place = options.place();
-        long rows = place.restore(file, key.passphrase());
+        var location = options.location();
+        long rows = location.restore(file, key.passphrase());
         CommandSummary.print(
                 out(),
-                ("restored %s into journal %s: %,d rows, including one that starts a" + " new epoch")
-                        .formatted(file, place.journal(), rows),
-                complete(place, AuthorityRebuilder.read(place)));
-        CommandSummary.next(
+                ("restored %s into journal %s: %,d rows, including one that starts a"
+                                + " new epoch")
+                        .formatted(file, location.journal(), rows),
+                restoreDirectory(location, AuthorityRebuilder.read(location)));
+        CommandSummary.printNextSteps(
                 out(),
-                "start the cloud nodes; the authority republishes its records with" + " higher version numbers",
+                "start the cloud nodes; the authority republishes its records with"
+                        + " higher version numbers",
                 "then verify the restored state: selvedge status");
         return 0;
     }
@@ -86,46 +99,55 @@ final class AuthorityCommand extends CommandGroup {
     @Command(
             name = "certify",
             description = {
-                "Issue this cloud node a certificate from the new CA, after the old" + " CA was lost.",
+                "Issue this cloud node a certificate from the new CA, after the old"
+                        + " CA was lost.",
                 "Nodes that joined under the old CA must join again."
             },
             footer = "  selvedge authority certify --config /etc/selvedge/node.conf")
     int certify(@Mixin AuthorityOptions options) throws IOException {
-        var place = options.place();
-        var folders = place.folders();
-        if (folders == null) {
+        var location = options.location();
+        var directories = location.directories();
+        if (directories == null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "this node has no authority directory; run this command on the" + " cloud node that reads the manifests");
+                    "this node has no authority directory; run this command on the"
+                            + " cloud node that reads the manifests");
         }
-        new AuthorityFolder(folders.state())
-                .certify(place.enrolment().resolveSibling(""), options.identity().grant());
+        new AuthorityDirectory(directories.state())
+                .certify(location.recordsFile().resolveSibling(""), options.identity().grant());
         CommandSummary.print(
                 out(),
-                "node %s now has a certificate from the CA in %s".formatted(place.node(), folders.state()),
-                "restart this node, then have every other node join again; see" + " docs/authority-backup.md");
+                "node %s now has a certificate from the CA in %s"
+                        .formatted(location.node(), directories.state()),
+                "restart this node, then have every other node join again; see"
+                        + " docs/authority-backup.md");
         return 0;
     }
 
-    private static String secrets(boolean wanted, boolean whole) {
-        if (!wanted) {
-            return "the backup contains no private keys; also keep a backup created with" + " --with-key";
+    private static String describeSecrets(boolean withKeys, boolean includesCa) {
+        if (!withKeys) {
+            return "the backup contains no private keys; also keep a backup created with"
+                    + " --with-key";
         }
-        return whole
-                ? "the backup contains the authority's private key and the CA that" + " signs node certificates"
-                : "the backup contains the authority's private key but not the CA," + " which is stored on the cloud node that reads the manifests";
+        return includesCa
+                ? "the backup contains the authority's private key and the CA that"
+                        + " signs node certificates"
+                : "the backup contains the authority's private key but not the CA,"
+                        + " which is stored on the cloud node that reads the manifests";
     }
 
     /**
-     * Restores the missing files of the authority directory from the records that nodes store. Returns a warning for anything that could not be restored.
+     * Restores the missing files of the authority directory from the records that nodes store.
+     * Returns a warning for anything that could not be restored.
      */
-    static String[] complete(AuthorityLocation place, AuthorityRebuilder lost) throws IOException {
-        var folders = place.folders();
-        if (folders == null || Files.notExists(place.key())) {
+    static String[] restoreDirectory(AuthorityLocation location, AuthorityRebuilder rebuilder)
+            throws IOException {
+        var directories = location.directories();
+        if (directories == null || Files.notExists(location.key())) {
             return new String[0];
         }
-        return new AuthorityFolder(folders.state())
-                .complete(lost, new SecureRandom())
+        return new AuthorityDirectory(directories.state())
+                .restoreMissing(rebuilder, new SecureRandom())
                 .toArray(String[]::new);
     }
 

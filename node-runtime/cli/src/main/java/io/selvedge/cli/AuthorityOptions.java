@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Command-line options that select the authority that a command operates on.
- */
+/** Command-line options that select the authority that a command operates on. */
 final class AuthorityOptions {
     @Mixin private ManifestsOptions node = new ManifestsOptions();
 
@@ -23,29 +21,28 @@ final class AuthorityOptions {
             names = "--key",
             paramLabel = "FILE",
             description =
-                    "File with the authority's private key (default: the" + " authority.key setting).")
+                    "File with the authority's private key (default: the"
+                            + " authority.key setting).")
     private @Nullable Path key;
 
-    /**
-     * Loads the identity of the cloud node that runs the authority.
-     */
+    /** Loads the identity of the cloud node that runs the authority. */
     Identity identity() throws IOException {
-        return Identity.load(NodeSettings.load(node.config()).enrolment());
+        return Identity.load(NodeSettings.load(node.config()).enrollment());
     }
 
-    AuthorityLocation place() throws IOException {
+    AuthorityLocation location() throws IOException {
         var settings = NodeSettings.load(node.config());
         var authority = AuthoritySettings.of(settings);
-        var identity = Identity.load(settings.enrolment());
+        var identity = Identity.load(settings.enrollment());
         return new AuthorityLocation(
                 settings.name(),
                 identity.subject().cluster(),
                 identity.root(),
                 identity.records(),
-                settings.enrolment().resolve("records"),
+                settings.enrollment().resolve("records"),
                 authority.journal(),
                 Objects.requireNonNullElse(key, authority.key()),
                 settings.dataDir(),
-                authority.folders());
+                authority.directories());
     }
 }

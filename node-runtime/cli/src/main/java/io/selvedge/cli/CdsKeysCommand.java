@@ -5,7 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.cds.CdsTrainingCommand;
 import io.selvedge.cds.ClassPreloader;
 import io.selvedge.cli.node.NodeMain;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -23,8 +23,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements the hidden command that generates keys for the two nodes that {@link CdsTrainingCommand} runs. That command runs on an edge's class path, which cannot generate the keys itself.
- * <p>The classes loaded by this run become the class data sharing (CDS) archive of the CLI, so the run also executes common commands.
+ * Implements the hidden command that generates keys for the two nodes that {@link
+ * CdsTrainingCommand} runs. That command runs on an edge's class path, which cannot generate the
+ * keys itself.
+ *
+ * <p>The classes loaded by this run become the class data sharing (CDS) archive of the CLI, so the
+ * run also executes common commands.
  */
 @Command(
         name = "cds-keys",
@@ -37,7 +41,7 @@ final class CdsKeysCommand implements Callable<Integer> {
             required = true,
             paramLabel = "DIR",
             description = "Directory to write the keys to.")
-    private Path folder = Path.of("");
+    private Path directory = Path.of("");
 
     @Override
     public Integer call() throws IOException {
@@ -49,8 +53,8 @@ final class CdsKeysCommand implements Callable<Integer> {
         for (var node : nodes.entrySet()) {
             write(authority, node.getKey(), node.getValue(), now, random);
         }
-        CliCdsTraining.play(folder);
-        ClassPreloader.loadWith(Selvedge.class, NodeMain.class, Commands.class);
+        CliCdsTraining.run(directory);
+        ClassPreloader.loadJarsOf(Selvedge.class, NodeMain.class, CommandRunner.class);
         Selvedge.extension().preloadClasses();
         return 0;
     }
@@ -66,6 +70,7 @@ final class CdsKeysCommand implements Callable<Integer> {
         var holder = new CertificateAuthority.Holder("train", role.toString(), address);
         var certificate = authority.issue(holder, keys.ikeKey(), now, random);
         var identity = new TlsIdentity(keys.privateKey(), certificate, authority.certificate());
-        TlsStores.write(Files.createDirectories(folder.resolve(role.toString())), identity, random);
+        TlsStores.write(
+                Files.createDirectories(directory.resolve(role.toString())), identity, random);
     }
 }

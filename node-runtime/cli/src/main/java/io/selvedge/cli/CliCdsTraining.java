@@ -18,10 +18,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes in a class data sharing (CDS) archive. The canned responses contain every kind of item.
+ * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes
+ * in a class data sharing (CDS) archive. The canned responses contain every kind of item.
  */
 public final class CliCdsTraining {
-    private static final String SOMETHING =
+    private static final String SAMPLE_RESPONSE =
             """
             {"status":200,"body":{"at":"2026-12-31T00:00:00.5Z","from":"a","to":"b",
              "subjects":["x/a","x/b"],"milliseconds":[1.5],"pending":["b"],
@@ -34,65 +35,69 @@ public final class CliCdsTraining {
             """
                     .replace("\n", "");
 
-    private static final List<String> ANSWERS =
+    private static final List<String> RESPONSES =
             List.of(
-                    SOMETHING,
-                    SOMETHING
+                    SAMPLE_RESPONSE,
+                    SAMPLE_RESPONSE
                             .replace("healthy", "down")
                             .replace(
                                     "\"pending\":[\"b\"]",
                                     "\"broken\":{\"link\":\"route\",\"fix\":\"'selvedge doctor'\"}"),
-                    SOMETHING.replace("pending", "problems"),
+                    SAMPLE_RESPONSE.replace("pending", "problems"),
                     "{\"status\":404,\"body\":{\"problem\":\"so\"}}");
 
-    private static final List<String> QUESTIONS =
+    private static final List<String> FAST_PATH_COMMANDS =
             List.of("status", "explain a b", "why-not a b", "status -o json");
-    private static final List<String> OTHERS = List.of("doctor", "history a", "ping a b");
+    private static final List<String> OTHER_COMMANDS = List.of("doctor", "history a", "ping a b");
 
     private CliCdsTraining() {}
 
     /**
-     * Runs only the commands that {@link FastPathArgs} handles, with every kind of response. The only argument is a working directory.
-     * <p>An AOT cache (JEP 483) loads all of its classes at every start, so it helps only commands that need most of them.
+     * Runs only the commands that {@link FastPathArgs} handles, with every kind of response. The
+     * only argument is a working directory.
+     *
+     * <p>An AOT cache (JEP 483) loads all of its classes at every start, so it helps only commands
+     * that need most of them.
      */
     public static void main(String[] arguments) throws IOException {
-        var folder = Path.of(arguments[0]);
-        for (var answer : ANSWERS) {
-            play(folder, QUESTIONS, answer);
+        var directory = Path.of(arguments[0]);
+        for (var answer : RESPONSES) {
+            run(directory, FAST_PATH_COMMANDS, answer);
         }
-        var socket = folder.resolve("node.sock");
-        try (var _ = serve(socket, SOMETHING)) {
+        var socket = directory.resolve("node.sock");
+        try (var _ = serve(socket, SAMPLE_RESPONSE)) {
             Selvedge.main(new String[] {"status", "--socket", socket.toString()});
         }
     }
 
-    static void play(Path folder) throws IOException {
-        play("help");
-        play("version -o json");
-        play(folder, QUESTIONS, SOMETHING);
-        play(folder, OTHERS, SOMETHING);
+    static void run(Path directory) throws IOException {
+        run("help");
+        run("version -o json");
+        run(directory, FAST_PATH_COMMANDS, SAMPLE_RESPONSE);
+        run(directory, OTHER_COMMANDS, SAMPLE_RESPONSE);
     }
 
-    private static void play(Path folder, List<String> lines, String answer) throws IOException {
-        var socket = folder.resolve("node.sock");
+    private static void run(Path directory, List<String> lines, String answer) throws IOException {
+        var socket = directory.resolve("node.sock");
         var config =
                 Files.writeString(
-                        folder.resolve("node.conf"),
+                        directory.resolve("node.conf"),
                         """
                         # Each kind of value.
                         selvedge.node { name = a, data-dir = %s, lan { port = 1, announce = true }, uplinks = [] }
                         selvedge.node.reconcile.interval = 1 s
                         """
-                                .formatted(ConfigUtil.quoteString(folder.toString())));
+                                .formatted(ConfigUtil.quoteString(directory.toString())));
         try (var _ = serve(socket, answer)) {
             for (var line : lines) {
-                play(line + " --config " + config);
+                run(line + " --config " + config);
             }
         }
     }
 
     /**
-     * Serves a fixed response on a Unix socket. Does not use {@code LineServer}, whose logging classes would also end up in the archive.
+     * Serves a fixed response on a Unix socket. Does not use {@code LineServer}, whose logging
+     * classes would also end up in the archive.
      */
     private static ServerSocketChannel serve(Path socket, String answer) throws IOException {
         Files.deleteIfExists(socket);
@@ -106,7 +111,7 @@ public final class CliCdsTraining {
                         try (var client = server.accept()) {
                             client.read(ByteBuffer.allocate(1_024));
                             client.write(StandardCharsets.UTF_8.encode(answer));
-                        } catch (IOException over) {
+                        } catch (IOException closed) {
                             // The client reports the failure.
                         }
                     }
@@ -114,17 +119,18 @@ public final class CliCdsTraining {
         return server;
     }
 
-    private static void play(String line) {
+    private static void run(String line) {
         var arguments = line.split(" ");
-        var nobody = new PrintWriter(Writer.nullWriter());
+        var discard = new PrintWriter(Writer.nullWriter());
         var question = FastPathArgs.of(arguments);
         var answer = question == null ? null : Selvedge.answer(question);
         int code =
                 question == null || answer == null
-                        ? Selvedge.commandLine(arguments).setOut(nobody).execute(arguments)
-                        : question.print(answer, nobody, nobody, Selvedge::commandLine);
+                        ? Selvedge.commandLine(arguments).setOut(discard).execute(arguments)
+                        : question.print(answer, discard, discard, Selvedge::commandLine);
         if (code == ExitCode.USAGE.code()) {
-            throw new IllegalStateException("training command '%s' exited with code %d".formatted(line, code));
+            throw new IllegalStateException(
+                    "training command '%s' exited with code %d".formatted(line, code));
         }
     }
 }

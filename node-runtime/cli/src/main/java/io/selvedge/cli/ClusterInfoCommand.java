@@ -24,8 +24,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cluster-info",
         description =
-                "Show the cluster's name, CNI plugin, CIDRs and connectors, as" + " currently in effect.",
-        footer = {"Run this on the cloud node that reads the manifests:", "  selvedge cluster-info"})
+                "Show the cluster's name, CNI plugin, CIDRs and connectors, as"
+                        + " currently in effect.",
+        footer = {
+            "Run this on the cloud node that reads the manifests:",
+            "  selvedge cluster-info"
+        })
 final class ClusterInfoCommand implements Callable<Integer> {
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
     @Mixin private OutputOption output = new OutputOption();
@@ -33,7 +37,7 @@ final class ClusterInfoCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var intent = node.enrolment().standing();
+        var intent = node.enrollment().effectiveIntent();
         var fabric = intent.fabric();
         var fields = new LinkedHashMap<String, Object>();
         fields.put("name", fabric.cluster());

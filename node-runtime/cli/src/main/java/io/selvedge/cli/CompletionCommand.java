@@ -8,9 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge completion}, which prints a shell completion script.
- */
+/** Implements {@code selvedge completion}, which prints a shell completion script. */
 @Command(
         name = "completion",
         description = "Print a shell completion script for commands and options.",
@@ -26,7 +24,9 @@ final class CompletionCommand implements Runnable {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "SHELL", description = "Shell to generate the script for: ${COMPLETION-CANDIDATES}.")
+    @Parameters(
+            paramLabel = "SHELL",
+            description = "Shell to generate the script for: ${COMPLETION-CANDIDATES}.")
     private Shell shell = Shell.bash;
 
     @Override

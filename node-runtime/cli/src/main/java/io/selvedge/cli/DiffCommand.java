@@ -6,7 +6,7 @@ import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Table;
-import io.selvedge.dryrun.Forecast;
+import io.selvedge.dryrun.ChangeForecast;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,12 +22,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge diff}, which previews the effect of a manifest change without applying it.
+ * Implements {@code selvedge diff}, which previews the effect of a manifest change without applying
+ * it.
  */
 @Command(
         name = "diff",
         description =
-                "Preview how a manifest change would affect nodes, tunnels and pod" + " traffic filters.",
+                "Preview how a manifest change would affect nodes, tunnels and pod"
+                        + " traffic filters.",
         footer = {
             "  selvedge diff communities.yaml",
             "  selvedge diff --delete community/line-1 -o json"
@@ -36,12 +38,13 @@ final class DiffCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestsOptions manifests = new ManifestsOptions();
 
-    @Mixin private PathArgument named = new PathArgument();
+    @Mixin private PathArgument pathArgument = new PathArgument();
 
     @Option(
             names = "--delete",
             paramLabel = "NAME",
-            description = "Preview the deletion of a manifest file, or of one object given as KIND/NAME.")
+            description =
+                    "Preview the deletion of a manifest file, or of one object given as KIND/NAME.")
     private @Nullable String delete;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -49,9 +52,10 @@ final class DiffCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
 
-        var draft = ProposedChange.of(manifests.place(), named.get(), delete);
-        var forecast = draft.forecast();
-        var notes = draft.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
+        var proposal = ProposedChange.of(manifests.location(), pathArgument.get(), delete);
+        var forecast = proposal.forecast();
+        var notes =
+                proposal.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
         output.print(
                 spec.commandLine().getOut(),
                 () -> notes + text(forecast),
@@ -59,63 +63,64 @@ final class DiffCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static String text(Forecast forecast) {
+    private static String text(ChangeForecast forecast) {
         var table = new Table("", "KIND", "", "", "REASON");
         for (var node : forecast.nodes()) {
-            var says = new ArrayList<String>();
-            if (!node.says().isEmpty()) {
-                says.add(node.says());
+            var details = new ArrayList<String>();
+            if (!node.description().isEmpty()) {
+                details.add(node.description());
             }
             if (forecast.unenrolled().contains(node.name())) {
-                says.add("takes effect after enrollment");
+                details.add("takes effect after enrollment");
             }
-            table.row(node.turn().sign(), "node", node.name(), "", String.join("; ", says));
+            table.row(node.action().sign(), "node", node.name(), "", String.join("; ", details));
         }
         for (var tunnel : forecast.tunnels()) {
-            table.row(tunnel.turn().sign(), "tunnel", tunnel.low(), tunnel.high(), tunnel.why());
+            table.row(
+                    tunnel.action().sign(), "tunnel", tunnel.low(), tunnel.high(), tunnel.reason());
         }
         for (var pair : forecast.pairs()) {
             table.row(
-                    pair.turn().sign(),
+                    pair.action().sign(),
                     "filter",
                     "%s %s".formatted(pair.low(), pair.lowPods()),
                     "%s %s".formatted(pair.high(), pair.highPods()),
-                    pair.why());
+                    pair.reason());
         }
-        boolean some =
+        boolean hasChanges =
                 !(forecast.nodes().isEmpty()
                         && forecast.tunnels().isEmpty()
                         && forecast.pairs().isEmpty());
         var problems = new StringBuilder();
         forecast.problems().forEach(each -> problems.append("! %s\n".formatted(each)));
-        return "%s%s%s\n".formatted(problems, some ? table : "", forecast.sums());
+        return "%s%s%s\n".formatted(problems, hasChanges ? table : "", forecast.summary());
     }
 
-    private static Map<String, Object> document(Forecast forecast) {
+    private static Map<String, Object> document(ChangeForecast forecast) {
         var document = new LinkedHashMap<String, Object>();
         var nodes = new ArrayList<Map<String, Object>>();
         for (var node : forecast.nodes()) {
-            var fields = fields(node.turn());
+            var fields = fields(node.action());
             fields.put("name", node.name());
-            fields.put("message", node.says());
+            fields.put("message", node.description());
             fields.put("enrolled", !forecast.unenrolled().contains(node.name()));
             nodes.add(fields);
         }
         document.put("nodes", nodes);
         var tunnels = new ArrayList<Map<String, Object>>();
         for (var tunnel : forecast.tunnels()) {
-            var fields = fields(tunnel.turn());
+            var fields = fields(tunnel.action());
             fields.put("ends", List.of(tunnel.low(), tunnel.high()));
-            fields.put("why", tunnel.why());
+            fields.put("why", tunnel.reason());
             tunnels.add(fields);
         }
         document.put("tunnels", tunnels);
         var pairs = new ArrayList<Map<String, Object>>();
         for (var pair : forecast.pairs()) {
-            var fields = fields(pair.turn());
+            var fields = fields(pair.action());
             fields.put("ends", List.of(pair.low(), pair.high()));
             fields.put("pods", List.of(pair.lowPods(), pair.highPods()));
-            fields.put("why", pair.why());
+            fields.put("why", pair.reason());
             pairs.add(fields);
         }
         document.put("filterPairs", pairs);
@@ -123,12 +128,10 @@ final class DiffCommand implements Callable<Integer> {
         return document;
     }
 
-    /**
-     * Returns a mutable map with the JSON fields that all kinds of change have in common.
-     */
-    static Map<String, Object> fields(Forecast.Turn turn) {
+    /** Returns a mutable map with the JSON fields that all kinds of change have in common. */
+    static Map<String, Object> fields(ChangeForecast.Action action) {
         var fields = new LinkedHashMap<String, Object>();
-        fields.put("action", turn.toString());
+        fields.put("action", action.toString());
         return fields;
     }
 }

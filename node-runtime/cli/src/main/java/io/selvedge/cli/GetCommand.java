@@ -20,14 +20,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge get}, which lists the objects in the authority's manifests.
- */
+/** Implements {@code selvedge get}, which lists the objects in the authority's manifests. */
 @Command(
         name = "get",
         description = {
             "List the objects in the manifests, with their source file and status.",
-            "The status is accepted, last-good (the object is invalid and its last" + " valid version stays in effect) or rejected."
+            "The status is accepted, last-good (the object is invalid and its last"
+                    + " valid version stays in effect) or rejected."
         },
         footer = {"  selvedge get", "  selvedge get node edge1 -o yaml"})
 final class GetCommand implements Callable<Integer> {
@@ -44,30 +43,38 @@ final class GetCommand implements Callable<Integer> {
             index = "0",
             arity = "0..1",
             paramLabel = "KIND",
-            description = "Kind of object to list: node, community, fabric, service," + " endpointslice or cluster.")
+            description =
+                    "Kind of object to list: node, community, fabric, service,"
+                            + " endpointslice or cluster.")
     private @Nullable String kind;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "NAME", description = "Show only the object with this name.")
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "Show only the object with this name.")
     private @Nullable String name;
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description =
-                    "Output format: text, json, or yaml to print the manifests in" + " effect (default: ${DEFAULT-VALUE}).")
+                    "Output format: text, json, or yaml to print the manifests in"
+                            + " effect (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
     @Override
     public Integer call() {
-        var all = new ArrayList<>(ObjectStatus.of(manifests.place()));
-        var asked = kind;
-        if (asked != null) {
-            all.removeIf(object -> !object.isMeant(asked, name));
+        var all = new ArrayList<>(ObjectStatus.of(manifests.location()));
+        var requestedKind = kind;
+        if (requestedKind != null) {
+            all.removeIf(object -> !object.matches(requestedKind, name));
             if (all.isEmpty()) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        ("no %s%s found in the manifests; to list all objects, run:" + " selvedge get")
-                                .formatted(asked, name == null ? "" : " named " + name));
+                        ("no %s%s found in the manifests; to list all objects, run:"
+                                        + " selvedge get")
+                                .formatted(requestedKind, name == null ? "" : " named " + name));
             }
         }
         var out = spec.commandLine().getOut();
@@ -84,8 +91,8 @@ final class GetCommand implements Callable<Integer> {
     private static String table(List<ObjectStatus> objects) {
         var table = new Table("KIND", "NAME", "SOURCE", "STATUS");
         for (var object : objects) {
-            var where = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
-            table.row(object.kind(), object.name(), where, object.standing().toString());
+            var source = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
+            table.row(object.kind(), object.name(), source, object.acceptance().toString());
         }
         return table.toString();
     }
@@ -98,7 +105,7 @@ final class GetCommand implements Callable<Integer> {
             fields.put("name", object.name());
             fields.put("file", object.file());
             fields.put("line", object.line() == 0 ? null : object.line());
-            fields.put("status", object.standing().toString());
+            fields.put("status", object.acceptance().toString());
             fields.put("manifest", object.manifest());
             document.add(fields);
         }

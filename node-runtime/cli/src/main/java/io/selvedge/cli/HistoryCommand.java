@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
         name = "history",
         description = {
             "Show the event history of a node, tunnel, service or Community, with causes.",
-            "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday" + " 14:00, 10m (ago)."
+            "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
+                    + " 14:00, 10m (ago)."
         },
         footer = {
             "  selvedge history edge1",
@@ -36,7 +37,7 @@ import picocli.CommandLine.Spec;
             "  selvedge history default/shop -n 20 -o json"
         })
 final class HistoryCommand implements Callable<Integer> {
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private AuthorityClient authority = new AuthorityClient();
@@ -44,19 +45,28 @@ final class HistoryCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..2",
             paramLabel = "NAME",
-            description = "Name of a node or Community, or NAMESPACE/SERVICE. For a tunnel, give" + " the names of both nodes.")
+            description =
+                    "Name of a node or Community, or NAMESPACE/SERVICE. For a tunnel, give"
+                            + " the names of both nodes.")
     private List<String> names = List.of();
 
     @Option(
             names = "--kind",
             description =
-                    "Kind of object, if the name is ambiguous: node, tunnel," + " service, community or cluster.")
+                    "Kind of object, if the name is ambiguous: node, tunnel,"
+                            + " service, community or cluster.")
     private @Nullable String kind;
 
-    @Option(names = "--since", paramLabel = "TIME", description = "Show only events at or after this time.")
+    @Option(
+            names = "--since",
+            paramLabel = "TIME",
+            description = "Show only events at or after this time.")
     private @Nullable String since;
 
-    @Option(names = "--until", paramLabel = "TIME", description = "Show only events before this time.")
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            description = "Show only events before this time.")
     private @Nullable String until;
 
     @Option(
@@ -67,7 +77,8 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Option(
             names = {"-a", "--all"},
-            description = "Also show the authority's internal bookkeeping events for report delivery.")
+            description =
+                    "Also show the authority's internal bookkeeping events for report delivery.")
     private boolean all;
 
     @Option(
@@ -79,7 +90,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var moments = TimeParser.fromNow();
+        var timeParser = TimeParser.fromNow();
         var query = new LinkedHashMap<String, String>();
         query.put("name", String.join("|", names));
         query.put("limit", Integer.toString(limit));
@@ -88,39 +99,41 @@ final class HistoryCommand implements Callable<Integer> {
             query.put("kind", kind);
         }
         if (since != null) {
-            query.put("since", moments.parse(since).toString());
+            query.put("since", timeParser.parse(since).toString());
         }
         if (until != null) {
-            query.put("until", moments.parse(until).toString());
+            query.put("until", timeParser.parse(until).toString());
         }
         var answer = authority.get("/v1/history", query);
         long last = show(answer, true);
         while (follow) {
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
             query.put("after", Long.toString(last));
-            last = Math.max(last, more(query));
+            last = Math.max(last, poll(query));
         }
         return ExitCode.DONE.code();
     }
 
     /**
-     * Prints new events and returns the highest sequence number, or 0 if there are none. Ignores request failures, because the user may be watching a failover.
+     * Prints new events and returns the highest sequence number, or 0 if there are none. Ignores
+     * request failures, because the user may be watching a failover.
      */
-    private long more(Map<String, String> query) {
+    private long poll(Map<String, String> query) {
         try {
             return show(authority.get("/v1/history", query), false);
-        } catch (CommandException | IOException nobody) {
+        } catch (CommandException | IOException unreachable) {
             return 0;
         }
     }
 
     /**
-     * Prints the events of a response and returns their highest sequence number, or 0 if there are none.
+     * Prints the events of a response and returns their highest sequence number, or 0 if there are
+     * none.
      */
     private long show(Map<?, ?> answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
-        var shown = new JsonView(answer);
-        var entries = shown.objects("entries");
+        var json = new JsonView(answer);
+        var entries = json.objects("entries");
         if (follow && output.isJson()) {
             for (var entry : entries) {
                 out.println(entry.line());
@@ -137,8 +150,8 @@ final class HistoryCommand implements Callable<Integer> {
         if (entries.isEmpty()) {
             return List.of();
         }
-        var asked = List.of(String.join("|", this.names).split("\\|", -1));
-        var names = NodeNames.from(authority).with(asked, entries.getFirst().text("entity"));
+        var requested = List.of(String.join("|", this.names).split("\\|", -1));
+        var names = NodeNames.from(authority).with(requested, entries.getFirst().text("entity"));
         return entries.stream().map(entry -> row(entry, names)).toList();
     }
 
@@ -157,15 +170,15 @@ final class HistoryCommand implements Callable<Integer> {
     private static List<String> row(JsonView entry, NodeNames names) {
         return List.of(
                 entry.time("happened"),
-                entry.text("reporter").isEmpty() ? "authority" : names.in(entry.text("reporter")),
+                entry.text("reporter").isEmpty()
+                        ? "authority"
+                        : names.replaceIn(entry.text("reporter")),
                 entry.text("event"),
-                names.in(entry.text("message")),
-                names.in(cause(entry.object("cause"))));
+                names.replaceIn(entry.text("message")),
+                names.replaceIn(cause(entry.object("cause"))));
     }
 
-    /**
-     * Formats a cause as its rule, followed by the records that the rule used in parentheses.
-     */
+    /** Formats a cause as its rule, followed by the records that the rule used in parentheses. */
     private static String cause(@Nullable JsonView cause) {
         if (cause == null) {
             return "";

@@ -12,40 +12,37 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * Command-line options that select the cloud node or lab whose manifests a command operates on.
- */
+/** Command-line options that select the cloud node or lab whose manifests a command operates on. */
 final class ManifestsOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
             description =
-                    "Configuration file of the cloud node that reads the manifests" + " (default: /etc/selvedge/node.conf).")
+                    "Configuration file of the cloud node that reads the manifests"
+                            + " (default: /etc/selvedge/node.conf).")
     private @Nullable Path config;
 
     @Mixin private LabSelector lab = Selvedge.extension().labSelector(null);
 
-    boolean areGiven() {
+    boolean isSpecified() {
         return config != null || lab.isGiven();
     }
 
-    ManifestLocation place() {
+    ManifestLocation location() {
         return ManifestLocation.of(config());
     }
 
-    /**
-     * Returns the configuration file of the selected cloud node.
-     */
+    /** Returns the configuration file of the selected cloud node. */
     Path config() {
         if (!usesLab()) {
-            return config == null ? NodeSettings.INSTALLED : config;
+            return config == null ? NodeSettings.DEFAULT_FILE : config;
         }
         return lab.config()
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
                                 "cannot find the manifests: %s does not exist; use --config FILE for the cloud node that reads them%s"
-                                        .formatted(NodeSettings.INSTALLED, lab.usageHint())));
+                                        .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 
     /** Throws if the command addresses a lab from outside the network of its authority node. */
@@ -56,6 +53,6 @@ final class ManifestsOptions {
     }
 
     private boolean usesLab() {
-        return config == null && (lab.isGiven() || !Files.exists(NodeSettings.INSTALLED));
+        return config == null && (lab.isGiven() || !Files.exists(NodeSettings.DEFAULT_FILE));
     }
 }

@@ -12,7 +12,7 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Table;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.kube.client.ClusterClient;
-import io.selvedge.kube.setup.FabEdgeCluster;
+import io.selvedge.kube.setup.FabEdgeMigration;
 import io.selvedge.kube.setup.MigrationReport;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -31,19 +31,21 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge migrate}, which migrates a cluster from FabEdge to Selvedge one edge node at a time.
+ * Implements {@code selvedge migrate}, which migrates a cluster from FabEdge to Selvedge one edge
+ * node at a time.
  */
 @Command(
         name = "migrate",
         description =
-                "Migrate a cluster from FabEdge one edge at a time, without" + " restarting pods. See docs/migration.md.",
+                "Migrate a cluster from FabEdge one edge at a time, without"
+                        + " restarting pods. See docs/migration.md.",
         footer = {
             "  selvedge migrate inspect",
             "  selvedge migrate prepare",
             "  selvedge migrate take edge1"
         })
 final class MigrateCommand extends CommandGroup {
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -51,7 +53,8 @@ final class MigrateCommand extends CommandGroup {
             names = "--kubeconfig",
             scope = ScopeType.INHERIT,
             paramLabel = "FILE",
-            description = "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
+            description =
+                    "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
     private @Nullable Path kubeconfig;
 
     @Option(
@@ -63,11 +66,12 @@ final class MigrateCommand extends CommandGroup {
 
     @Command(
             description =
-                    "Compare the FabEdge setup with what Selvedge would configure." + " Makes no changes.",
+                    "Compare the FabEdge setup with what Selvedge would configure."
+                            + " Makes no changes.",
             footer = "  selvedge migrate inspect -o json")
     int inspect(@Mixin OutputOption output) throws IOException {
         try (var cluster = client()) {
-            var report = new FabEdgeCluster(cluster, namespace).inspect();
+            var report = new FabEdgeMigration(cluster, namespace).inspect();
             output.print(
                     out(),
                     () -> text(report),
@@ -79,15 +83,17 @@ final class MigrateCommand extends CommandGroup {
     @Command(
             description = {
                 "Prepare the cluster so that Selvedge can be installed alongside FabEdge.",
-                "Labels the current FabEdge edges and restricts the FabEdge" + " operator to them. The operator restarts, but tunnels stay up."
+                "Labels the current FabEdge edges and restricts the FabEdge"
+                        + " operator to them. The operator restarts, but tunnels stay up."
             },
             footer = "  selvedge migrate prepare")
     int prepare() throws IOException {
         try (var cluster = client()) {
-            var edges = new FabEdgeCluster(cluster, namespace).prepare();
+            var edges = new FabEdgeMigration(cluster, namespace).prepare();
             CommandSummary.print(
                     out(),
-                    ("FabEdge continues to manage its %d existing edges; Selvedge" + " will manage new edges")
+                    ("FabEdge continues to manage its %d existing edges; Selvedge"
+                                    + " will manage new edges")
                             .formatted(edges.size()),
                     "install the Selvedge Helm chart with a separate connector node",
                     "then migrate each edge: selvedge migrate take NODE");
@@ -98,63 +104,73 @@ final class MigrateCommand extends CommandGroup {
     @Command(
             description = {
                 "Move an edge to Selvedge and wait until its tunnels are healthy.",
-                "The edge keeps its pod CIDR and its pods. During the move, its" + " pods cannot reach other nodes."
+                "The edge keeps its pod CIDR and its pods. During the move, its"
+                        + " pods cannot reach other nodes."
             },
             footer = {"  selvedge migrate take edge1", "  selvedge migrate take edge1 --back"})
     int take(
-            @Parameters(paramLabel = "NODE", description = "Name of the edge node to move.") String node,
+            @Parameters(paramLabel = "NODE", description = "Name of the edge node to move.")
+                    String node,
             @Option(names = "--back", description = "Move the edge back to FabEdge.") boolean back,
             @Option(
                             names = "--timeout",
                             defaultValue = "5m",
                             paramLabel = "TIME",
-                            converter = DurationArgument.Patience.class,
-                            description = "How long to wait for the move to complete (default:" + " ${DEFAULT-VALUE}).")
-                    Duration patience)
+                            converter = DurationArgument.TimeoutConverter.class,
+                            description =
+                                    "How long to wait for the move to complete (default:"
+                                            + " ${DEFAULT-VALUE}).")
+                    Duration timeout)
             throws IOException, InterruptedException {
         try (var cluster = client()) {
-            var fabEdge = new FabEdgeCluster(cluster, namespace);
+            var fabEdge = new FabEdgeMigration(cluster, namespace);
             if (back) {
-                fabEdge.giveBack(node);
+                fabEdge.rollBack(node);
             } else {
-                fabEdge.take(node);
+                fabEdge.migrate(node);
             }
-            await(fabEdge, node, back, patience);
+            await(fabEdge, node, back, timeout);
         }
         if (back) {
             CommandSummary.print(
                     out(),
-                    ("%s was moved back to FabEdge; the FabEdge agent now manages" + " its tunnels").formatted(node),
-                    "Selvedge now treats the node as offline; if it will not return" + " to Selvedge, run: kubectl selvedge revoke " + node);
+                    ("%s was moved back to FabEdge; the FabEdge agent now manages" + " its tunnels")
+                            .formatted(node),
+                    "Selvedge now treats the node as offline; if it will not return"
+                            + " to Selvedge, run: kubectl selvedge revoke "
+                            + node);
         } else {
             CommandSummary.print(
                     out(),
                     "%s was moved to Selvedge and is healthy".formatted(node),
-                    "move the other members of its Communities next; FabEdge edges" + " and Selvedge edges have no tunnels to each other",
+                    "move the other members of its Communities next; FabEdge edges"
+                            + " and Selvedge edges have no tunnels to each other",
                     "to undo the move, run: selvedge migrate take %s --back".formatted(node));
         }
         return ExitCode.DONE.code();
     }
 
-    private void await(FabEdgeCluster fabEdge, String node, boolean back, Duration patience)
+    private void await(FabEdgeMigration fabEdge, String node, boolean back, Duration timeout)
             throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
-        var said = "";
+        long deadline = System.nanoTime() + timeout.toNanos();
+        var lastPrinted = "";
         while (true) {
-            var awaited = back ? fabEdge.awaitedByGiven(node) : fabEdge.awaitedByTaken(node);
-            if (awaited == null) {
+            var pending = back ? fabEdge.pollRollback(node) : fabEdge.pollMigration(node);
+            if (pending == null) {
                 return;
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        ("timed out: %s is still waiting for %s; run the same" + " command again to resume").formatted(node, awaited));
+                        ("timed out: %s is still waiting for %s; run the same"
+                                        + " command again to resume")
+                                .formatted(node, pending));
             }
-            if (!awaited.equals(said)) {
-                CommandSummary.print(spec.commandLine().getErr(), "waiting for " + awaited);
-                said = awaited;
+            if (!pending.equals(lastPrinted)) {
+                CommandSummary.print(spec.commandLine().getErr(), "waiting for " + pending);
+                lastPrinted = pending;
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
@@ -174,7 +190,8 @@ final class MigrateCommand extends CommandGroup {
                     .forEach(each -> lines.append("! %s: %s%n".formatted(edge.name(), each)));
         }
         report.notes().forEach(each -> lines.append("- %s%n".formatted(each)));
-        return ("%s%n%s%nHelm chart values (also set cluster.connectorNode and" + " cluster.connectorPublicAddresses):%n%s")
+        return ("%s%n%s%nHelm chart values (also set cluster.connectorNode and"
+                        + " cluster.connectorPublicAddresses):%n%s")
                 .formatted(
                         table,
                         lines,

@@ -12,14 +12,13 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Replaces node subjects and UIDs in messages with readable node names.
- */
+/** Replaces node subjects and UIDs in messages with readable node names. */
 record NodeNames(Map<String, String> bySubject) {
     private static final Pattern WORD = Pattern.compile("[^\\s,;:()|@]+");
 
     /**
-     * Fetches the current node names from the authority. A node that has been deleted has no entry, so its UID is left unchanged in messages.
+     * Fetches the current node names from the authority. A node that has been deleted has no entry,
+     * so its UID is left unchanged in messages.
      */
     static NodeNames from(AuthorityClient authority) throws IOException {
         var names = new HashMap<String, String>();
@@ -32,12 +31,14 @@ record NodeNames(Map<String, String> bySubject) {
     }
 
     /**
-     * Returns a copy that also maps a deleted node that the user named, if exactly one name and one subject are unknown.
-     * @param asked the node names in the query, two for a tunnel
+     * Returns a copy that also maps a deleted node that the user named, if exactly one name and one
+     * subject are unknown.
+     *
+     * @param requested the node names in the query, two for a tunnel
      * @param entity the subjects of the same nodes, separated by {@code |}, in any order
      */
-    NodeNames with(Collection<String> asked, String entity) {
-        var names = new ArrayList<>(asked);
+    NodeNames with(Collection<String> requested, String entity) {
+        var names = new ArrayList<>(requested);
         names.removeAll(bySubject.values());
         var subjects = new ArrayList<>(List.of(entity.split("\\|", -1)));
         subjects.removeAll(bySubject.keySet());
@@ -51,7 +52,7 @@ record NodeNames(Map<String, String> bySubject) {
         return new NodeNames(all);
     }
 
-    String in(String text) {
+    String replaceIn(String text) {
         return WORD.matcher(text)
                 .replaceAll(word ->
                         Matcher.quoteReplacement(

@@ -24,23 +24,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge nodes}, which lists nodes with their enrollment state.
- */
+/** Implements {@code selvedge nodes}, which lists nodes with their enrollment state. */
 @Command(
         name = "nodes",
         description = {
             "List nodes with their enrollment state and keys.",
-            "States: declared (only in the manifests), invited, enrolled (keys" + " registered, grant pending), granted and revoked."
+            "States: declared (only in the manifests), invited, enrolled (keys"
+                    + " registered, grant pending), granted and revoked."
         },
         footer = {"Run this on the cloud node that reads the manifests:", "  selvedge nodes"})
 final class NodesCommand implements Callable<Integer> {
-    /**
-     * The expiry year that marks a certificate as never expiring (RFC 5280, section 4.1.2.5).
-     */
-    private static final int NO_END = 9999;
+    /** The expiry year that marks a certificate as never expiring (RFC 5280, section 4.1.2.5). */
+    private static final int NO_EXPIRY_YEAR = 9999;
 
-    private static final int SHORT = 8;
+    private static final int SHORT_KEY_LENGTH = 8;
 
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
     @Mixin private OutputOption output = new OutputOption();
@@ -49,7 +46,11 @@ final class NodesCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var nodes =
-                NodeInventory.read(node.enrolment(), node.running().held(), Instant.now()).nodes();
+                NodeInventory.read(
+                                node.enrollment(),
+                                node.runningAuthority().storedRecords(),
+                                Instant.now())
+                        .nodes();
         output.print(
                 spec.commandLine().getOut(),
                 () -> table(nodes).toString(),
@@ -77,24 +78,24 @@ final class NodesCommand implements Callable<Integer> {
                     Objects.toString(node.fabricAddress(), ""),
                     node.certificateUntil() == null && node.recordKey() != null
                             ? "not stored here"
-                            : end(node.certificateUntil()),
-                    brief(Objects.toString(node.recordKey(), "")),
-                    brief(Objects.toString(node.ikeFingerprint(), "")));
+                            : formatExpiry(node.certificateUntil()),
+                    abbreviate(Objects.toString(node.recordKey(), "")),
+                    abbreviate(Objects.toString(node.ikeFingerprint(), "")));
         }
         return table;
     }
 
-    private static String end(@Nullable Instant until) {
+    private static String formatExpiry(@Nullable Instant until) {
         if (until == null) {
             return "";
         }
-        return until.atOffset(ZoneOffset.UTC).getYear() >= NO_END
+        return until.atOffset(ZoneOffset.UTC).getYear() >= NO_EXPIRY_YEAR
                 ? "no expiry"
                 : "until " + JsonView.time(until);
     }
 
-    private static String brief(String hex) {
-        return hex.substring(0, Math.min(SHORT, hex.length()));
+    private static String abbreviate(String hex) {
+        return hex.substring(0, Math.min(SHORT_KEY_LENGTH, hex.length()));
     }
 
     private static Map<String, @Nullable Object> fields(ListedNode node) {

@@ -11,13 +11,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * Command-line options that include the private keys in a backup or restore, and supply the passphrase that encrypts them.
+ * Command-line options that include the private keys in a backup or restore, and supply the
+ * passphrase that encrypts them.
  */
 final class PassphraseOptions {
     @Option(
             names = "--with-key",
             description =
-                    "Include the authority's private key and the CA for node" + " certificates, encrypted with a passphrase.")
+                    "Include the authority's private key and the CA for node"
+                            + " certificates, encrypted with a passphrase.")
     private boolean withKey;
 
     @Option(
@@ -27,25 +29,27 @@ final class PassphraseOptions {
     private @Nullable Path file;
 
     /**
-     * Returns the passphrase from the file or the terminal, or null if {@code --with-key} was not given.
+     * Returns the passphrase from the file or the terminal, or null if {@code --with-key} was not
+     * given.
      */
     char @Nullable [] passphrase() throws IOException {
         if (!withKey) {
             return null;
         }
-        var given = file == null ? asked() : SecretFile.text(file).toCharArray();
+        var given = file == null ? prompt() : SecretFile.text(file).toCharArray();
         if (given.length == 0) {
             throw new IOException("the passphrase is empty; enter a strong passphrase");
         }
         return given;
     }
 
-    private static char[] asked() throws IOException {
+    private static char[] prompt() throws IOException {
         return Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
                 .map(console -> console.readPassword("Passphrase: "))
                 .orElseThrow(() ->
                         new IOException(
-                                "cannot prompt for a passphrase without a terminal;" + " use --passphrase-file"));
+                                "cannot prompt for a passphrase without a terminal;"
+                                        + " use --passphrase-file"));
     }
 }

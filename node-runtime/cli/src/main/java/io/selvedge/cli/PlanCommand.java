@@ -7,8 +7,8 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Table;
-import io.selvedge.dryrun.Forecast;
-import io.selvedge.dryrun.Forecast.ResourceChange;
+import io.selvedge.dryrun.ChangeForecast;
+import io.selvedge.dryrun.ChangeForecast.ResourceChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,12 +27,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge plan --what-if}, which previews the effect of a manifest change on each node.
+ * Implements {@code selvedge plan --what-if}, which previews the effect of a manifest change on
+ * each node.
  */
 @Command(
         name = "plan",
         description = {
-            "Preview the tunnels, routes and rules that a manifest change would add" + " or remove on each node.",
+            "Preview the tunnels, routes and rules that a manifest change would add"
+                    + " or remove on each node.",
             "Shows the reason for each change. Nothing is applied."
         },
         footer = {
@@ -60,19 +62,20 @@ final class PlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var draft = ProposedChange.of(manifests.place(), path, null);
-        var forecast = draft.forecast();
-        var machines = forecast.machines();
+        var proposal = ProposedChange.of(manifests.location(), path, null);
+        var forecast = proposal.forecast();
+        var changesByNode = forecast.resourceChanges();
         if (node != null) {
-            if (!draft.knows(node)) {
+            if (!proposal.hasNode(node)) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "node '%s' not found; to list the nodes, run: selvedge get node".formatted(node));
+                        "node '%s' not found; to list the nodes, run: selvedge get node"
+                                .formatted(node));
             }
-            machines = new TreeMap<>(machines);
-            machines.keySet().retainAll(List.of(node));
+            changesByNode = new TreeMap<>(changesByNode);
+            changesByNode.keySet().retainAll(List.of(node));
         }
-        var shown = machines;
+        var shown = changesByNode;
         output.print(
                 spec.commandLine().getOut(),
                 () -> text(forecast, shown),
@@ -81,39 +84,39 @@ final class PlanCommand implements Callable<Integer> {
     }
 
     private static String text(
-            Forecast forecast, SortedMap<String, List<ResourceChange>> machines) {
+            ChangeForecast forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
         var text = new StringBuilder();
-        machines.forEach((name, changes) -> {
+        changesByNode.forEach((name, changes) -> {
             var table = new Table("", "COMPONENT", "RESOURCE", "REASON");
             for (var change : changes) {
                 var records = change.records();
                 table.row(
-                        change.turn().sign(),
+                        change.action().sign(),
                         change.part(),
                         change.resource(),
                         records.isEmpty()
-                                ? change.why()
-                                : "%s (%s)".formatted(change.why(), String.join(", ", records)));
+                                ? change.reason()
+                                : "%s (%s)".formatted(change.reason(), String.join(", ", records)));
             }
             var enrolled = forecast.unenrolled().contains(name) ? ", after enrollment" : "";
             text.append("%s%s\n%s\n".formatted(name, enrolled, table));
         });
         forecast.problems().forEach(each -> text.append("! %s\n".formatted(each)));
-        return text.append(machines.isEmpty() ? "no changes on any host" : forecast.sums())
+        return text.append(changesByNode.isEmpty() ? "no changes on any host" : forecast.summary())
                 .append('\n')
                 .toString();
     }
 
     private static Map<String, Object> document(
-            Forecast forecast, SortedMap<String, List<ResourceChange>> machines) {
+            ChangeForecast forecast, SortedMap<String, List<ResourceChange>> changesByNode) {
         var nodes = new ArrayList<Map<String, Object>>();
-        machines.forEach((name, changes) -> {
+        changesByNode.forEach((name, changes) -> {
             var resources = new ArrayList<Map<String, Object>>();
             for (var change : changes) {
-                var fields = DiffCommand.fields(change.turn());
+                var fields = DiffCommand.fields(change.action());
                 fields.put("part", change.part());
                 fields.put("resource", change.resource());
-                fields.put("why", change.why());
+                fields.put("why", change.reason());
                 fields.put("records", change.records());
                 resources.add(fields);
             }

@@ -22,16 +22,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Base class for commands that show the state of the fabric, either now or at a past time given with {@code --at}.
+ * Base class for commands that show the state of the fabric, either now or at a past time given
+ * with {@code --at}.
  */
 abstract class PointInTimeCommand implements Callable<Integer> {
-    /**
-     * The longest time to wait for an authority that has just started.
-     */
-    private static final int PATIENCE_SECONDS = 5;
+    /** The longest time to wait for an authority that has just started. */
+    private static final int STARTUP_WAIT_SECONDS = 5;
 
     private final String path;
-    private final String things;
+    private final String requiredField;
 
     @SuppressWarnings("NullAway.Init") // creating a default instance would initialize picocli
     @Spec
@@ -43,38 +42,43 @@ abstract class PointInTimeCommand implements Callable<Integer> {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "Show the state at this time instead of now. Formats:" + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday" + " 14:00, 10m (ago).")
+                    "Show the state at this time instead of now. Formats:"
+                            + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
+                            + " 14:00, 10m (ago).")
     private @Nullable String at;
 
     @Mixin private OutputOption output = new OutputOption();
 
     /**
      * Creates a command that queries the given API path.
-     * @param things the response field that is non-empty for every fabric; while it is empty, the authority is still starting
+     *
+     * @param requiredField the response field that is non-empty for every fabric; while it is
+     *     empty, the authority is still starting
      */
-    PointInTimeCommand(String path, String things) {
+    PointInTimeCommand(String path, String requiredField) {
         this.path = path;
-        this.things = things;
+        this.requiredField = requiredField;
     }
 
     /**
-     * Returns the API for querying live node health, or empty if the output is JSON or describes a past time.
+     * Returns the API for querying live node health, or empty if the output is JSON or describes a
+     * past time.
      */
-    final Optional<FabricApi> present() {
+    final Optional<FabricApi> liveApi() {
         return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
     }
 
-    /**
-     * Formats the response as human-readable text in which every line ends with a newline.
-     */
+    /** Formats the response as human-readable text in which every line ends with a newline. */
     abstract String text(JsonView answer);
 
     String page(JsonView answer) {
         return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
     }
 
-    private boolean isEarly(JsonView answer) {
-        return at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty();
+    private boolean isStillLoading(JsonView answer) {
+        return at == null
+                && answer.objects(requiredField).isEmpty()
+                && answer.texts("problems").isEmpty();
     }
 
     /**
@@ -84,14 +88,15 @@ abstract class PointInTimeCommand implements Callable<Integer> {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
         var answer = new JsonView(authority.get(path, query));
-        for (int i = 0; i < PATIENCE_SECONDS * 2 && isEarly(answer); i++) {
+        for (int i = 0; i < STARTUP_WAIT_SECONDS * 2 && isStillLoading(answer); i++) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
             answer = new JsonView(authority.get(path, query));
         }
-        if (isEarly(answer)) {
+        if (isStillLoading(answer)) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "the authority has not loaded its journal yet; try again" + " shortly, or query the nodes directly with 'selvedge doctor'");
+                    "the authority has not loaded its journal yet; try again"
+                            + " shortly, or query the nodes directly with 'selvedge doctor'");
         }
         return answer;
     }
@@ -102,9 +107,10 @@ abstract class PointInTimeCommand implements Callable<Integer> {
     }
 
     /**
-     * Prepares this command to run with arguments that were parsed on the fast path, without picocli.
+     * Prepares this command to run with arguments that were parsed on the fast path, without
+     * picocli.
      */
-    FastPathArgs.Answer answer(FastPathArgs question) {
+    FastPathArgs.Action answer(FastPathArgs question) {
         authority = new AuthorityClient(question);
         output = OutputOption.of(question.json());
         return this::print;

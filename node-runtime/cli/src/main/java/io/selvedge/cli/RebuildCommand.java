@@ -23,11 +23,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge authority rebuild}, which rebuilds a lost journal from the signed records that nodes store.
+ * Implements {@code selvedge authority rebuild}, which rebuilds a lost journal from the signed
+ * records that nodes store.
  */
 @Command(
         name = "rebuild",
-        description = "Rebuild a lost journal from the signed records stored on nodes. The target" + " journal must be empty.",
+        description =
+                "Rebuild a lost journal from the signed records stored on nodes. The target"
+                        + " journal must be empty.",
         footer = {
             "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node",
             "If the authority's key is also lost:",
@@ -41,102 +44,125 @@ final class RebuildCommand implements Callable<Integer> {
             names = "--from",
             required = true,
             paramLabel = "DATA_DIR",
-            description = "The data-dir of a node to read records from, preferably a connector." + " Can be repeated.")
+            description =
+                    "The data-dir of a node to read records from, preferably a connector."
+                            + " Can be repeated.")
     private List<Path> from = List.of();
 
     @Option(
             names = "--whole",
-            description = "Confirm that the --from directories contain all records, even if they" + " look like those of a single edge.")
-    private boolean whole;
+            description =
+                    "Confirm that the --from directories contain all records, even if they"
+                            + " look like those of a single edge.")
+    private boolean confirmedComplete;
 
     @Option(
             names = "--authority",
             paramLabel = "HEX",
-            description = "Public key of the lost authority. Required if the root key has" + " authorized several authorities.")
+            description =
+                    "Public key of the lost authority. Required if the root key has"
+                            + " authorized several authorities.")
     private @Nullable String authority;
 
     @Option(
             names = "--new-key",
-            description = "Generate a new authority key because the private key is also lost." + " Requires --root-key.")
+            description =
+                    "Generate a new authority key because the private key is also lost."
+                            + " Requires --root-key.")
     private boolean newKey;
 
     @Option(
             names = "--root-key",
             paramLabel = "FILE",
-            description = "File with the offline root's private key, used to authorize the new" + " authority key.")
+            description =
+                    "File with the offline root's private key, used to authorize the new"
+                            + " authority key.")
     private @Nullable Path rootKey;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        var place = options.place();
-        checkKeys(place);
-        var lost = AuthorityRebuilder.read(place, from);
+        var location = options.location();
+        checkKeys(location);
+        var rebuilder = AuthorityRebuilder.read(location, from);
         if (!newKey) {
-            lost.requireObeyedKey();
+            rebuilder.requireTrustedKey();
         }
         var successor =
-                rootKey == null || !newKey ? null : lost.succeed(RecordKeyFile.read(rootKey));
-        var rebuilt = lost.rebuild(authority == null ? null : RecordKey.ofHex(authority));
-        if (rebuilt.narrow() != null && !whole && !from.contains(place.dataDir())) {
+                rootKey == null || !newKey
+                        ? null
+                        : rebuilder.createSuccessor(RecordKeyFile.read(rootKey));
+        var rebuilt = rebuilder.rebuild(authority == null ? null : RecordKey.ofHex(authority));
+        if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("the records may be incomplete: all of them are within the" + " scope of edge %s, so other nodes may be missing. Add --from" + " with the data-dir of a connector, or confirm with --whole")
+                    ("the records may be incomplete: all of them are within the"
+                                    + " scope of edge %s, so other nodes may be missing. Add --from"
+                                    + " with the data-dir of a connector, or confirm with --whole")
                             .formatted(rebuilt.narrow()));
         }
-        long events = lost.fill(rebuilt);
-        var held = successor == null ? lost : lost.install(successor);
+        long events = rebuilder.fill(rebuilt);
+        var updated = successor == null ? rebuilder : rebuilder.install(successor);
         CommandSummary.print(
                 out(),
-                ("wrote %,d events to journal %s: %d nodes, %d Communities and" + " services, epoch %d")
+                ("wrote %,d events to journal %s: %d nodes, %d Communities and"
+                                + " services, epoch %d")
                         .formatted(
                                 events,
-                                place.journal(),
+                                location.journal(),
                                 rebuilt.nodes().size(),
                                 rebuilt.named().size(),
                                 rebuilt.epoch()),
-                AuthorityCommand.complete(place, held));
+                AuthorityCommand.restoreDirectory(location, updated));
         if (successor == null) {
-            CommandSummary.next(
-                    out(),
-                    "start the cloud nodes, then verify the rebuilt state: selvedge status");
+            CommandSummary.printNextSteps(
+                    out(), "start the cloud nodes, then verify the rebuilt state: selvedge status");
         } else {
-            tellCost(place, successor.key());
+            printNewKeySteps(location, successor.key());
         }
         return 0;
     }
 
-    private void checkKeys(AuthorityLocation place) throws IOException {
-        boolean there = Files.exists(place.key());
+    private void checkKeys(AuthorityLocation location) throws IOException {
+        boolean keyExists = Files.exists(location.key());
         if (newKey && rootKey == null) {
             throw new CommandException(
-                    ExitCode.USAGE, "--new-key requires --root-key FILE, because the root key must" + " authorize the new key");
+                    ExitCode.USAGE,
+                    "--new-key requires --root-key FILE, because the root key must"
+                            + " authorize the new key");
         }
-        if (newKey && there) {
+        if (newKey && keyExists) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("%s already exists; omit --new-key, or move the file away if it" + " is not the authority's key")
-                            .formatted(place.key()));
+                    ("%s already exists; omit --new-key, or move the file away if it"
+                                    + " is not the authority's key")
+                            .formatted(location.key()));
         }
-        if (!newKey && !there) {
+        if (!newKey && !keyExists) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("%s is missing; restore the authority's key to that path or, if" + " the key is permanently lost, add --new-key and --root-key" + " FILE")
-                            .formatted(place.key()));
+                    ("%s is missing; restore the authority's key to that path or, if"
+                                    + " the key is permanently lost, add --new-key and --root-key"
+                                    + " FILE")
+                            .formatted(location.key()));
         }
     }
 
-    private void tellCost(AuthorityLocation place, RecordKey key) {
+    private void printNewKeySteps(AuthorityLocation location, RecordKey key) {
         CommandSummary.print(
                 out(),
-                ("created authority %s with private key %s%nwrote the trust bundle" + " that authorizes it to %s")
-                        .formatted(key, place.key(), place.enrolment()),
+                ("created authority %s with private key %s%nwrote the trust bundle"
+                                + " that authorizes it to %s")
+                        .formatted(key, location.key(), location.recordsFile()),
                 "copy the private key to any other cloud nodes before you start them",
                 "every record will be signed again and sent to all nodes in its scope",
-                "changes to nodes that already have a grant may not take effect" + " until the lost key is retired",
-                "until the lost key is retired, nodes still trust any record that" + " is signed with it",
-                "when `selvedge status` shows that the nodes have settled, run:" + " selvedge authority retire");
+                "changes to nodes that already have a grant may not take effect"
+                        + " until the lost key is retired",
+                "until the lost key is retired, nodes still trust any record that"
+                        + " is signed with it",
+                "when `selvedge status` shows that the nodes have settled, run:"
+                        + " selvedge authority retire");
     }
 
     private PrintWriter out() {

@@ -21,25 +21,29 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge authority retire}, which uses the root key to revoke the key of a replaced authority.
+ * Implements {@code selvedge authority retire}, which uses the root key to revoke the key of a
+ * replaced authority.
  */
 @Command(
         name = "retire",
         description =
-                "Revoke a replaced authority key, using the root key. Takes effect" + " when this node restarts.",
+                "Revoke a replaced authority key, using the root key. Takes effect"
+                        + " when this node restarts.",
         footer = {
             "  selvedge authority retire --config /etc/selvedge/node.conf \\",
             "    --root-key /media/usb/root/root.key"
         })
 final class RetireCommand implements Callable<Integer> {
-    private static final int NAMES_MAX = 10;
+    private static final int MAX_LISTED_NODES = 10;
 
     @Mixin private AuthorityOptions options = new AuthorityOptions();
 
     @Option(
             names = "--authority",
             paramLabel = "HEX",
-            description = "Public key of the authority to retire (default: the key that this" + " node's authority key replaced).")
+            description =
+                    "Public key of the authority to retire (default: the key that this"
+                            + " node's authority key replaced).")
     private @Nullable String authority;
 
     @Option(
@@ -52,47 +56,54 @@ final class RetireCommand implements Callable<Integer> {
     @Option(
             names = "--force",
             description = "Retire the key even if some nodes have no grant from another authority.")
-    private boolean evenSo;
+    private boolean force;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        var place = options.place();
-        var lost = AuthorityRebuilder.read(place);
-        var key = authority == null ? lost.replaced() : RecordKey.ofHex(authority);
-        var retirement = lost.retire(RecordKeyFile.read(rootKey), key);
-        checkRest(place, retirement);
-        lost.enrol(retirement);
+        var location = options.location();
+        var rebuilder = AuthorityRebuilder.read(location);
+        var key = authority == null ? rebuilder.replacedAuthority() : RecordKey.ofHex(authority);
+        var retirement = rebuilder.retire(RecordKeyFile.read(rootKey), key);
+        requireSafeToRetire(location, retirement);
+        rebuilder.saveRetirement(retirement);
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "updated %s with the revocation of authority %s".formatted(place.enrolment(), key),
+                "updated %s with the revocation of authority %s"
+                        .formatted(location.recordsFile(), key),
                 "restart this node to distribute the revocation to the other nodes");
         return 0;
     }
 
-    private void checkRest(AuthorityLocation place, Retirement retirement) {
-        var lost = retirement.lost();
-        if (lost.contains(place.node())) {
+    private void requireSafeToRetire(AuthorityLocation location, Retirement retirement) {
+        var orphaned = retirement.orphanedNodes();
+        if (orphaned.contains(location.node())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("cannot retire this authority: it issued the only grant of %s," + " so that node could not start again and the fabric could no" + " longer be managed. First replace the key with 'selvedge" + " authority rebuild --new-key' and start the node. Retire the" + " old key after the new authority has published its records")
-                            .formatted(place.node()));
+                    ("cannot retire this authority: it issued the only grant of %s,"
+                                    + " so that node could not start again and the fabric could no"
+                                    + " longer be managed. First replace the key with 'selvedge"
+                                    + " authority rebuild --new-key' and start the node. Retire the"
+                                    + " old key after the new authority has published its records")
+                            .formatted(location.node()));
         }
-        if ((retirement.isLast() || !lost.isEmpty()) && !evenSo) {
+        if ((retirement.isLast() || !orphaned.isEmpty()) && !force) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("cannot retire this authority: %s. Wait until the new authority" + " has published its records, or add --force")
+                    ("cannot retire this authority: %s. Wait until the new authority"
+                                    + " has published its records, or add --force")
                             .formatted(
-                                    lost.isEmpty()
+                                    orphaned.isEmpty()
                                             ? "no authority would be left to admit or revoke nodes"
-                                            : ("%d nodes have no grant from another authority and" + " would lose their tunnels (%s)")
+                                            : ("%d nodes have no grant from another authority and"
+                                                            + " would lose their tunnels (%s)")
                                                     .formatted(
-                                                            lost.size(),
+                                                            orphaned.size(),
                                                             String.join(
                                                                     ", ",
-                                                                    lost.stream()
-                                                                            .limit(NAMES_MAX)
+                                                                    orphaned.stream()
+                                                                            .limit(MAX_LISTED_NODES)
                                                                             .toList()))));
         }
     }

@@ -20,17 +20,18 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge revoke}, which permanently revokes the keys of a node.
- */
+/** Implements {@code selvedge revoke}, which permanently revokes the keys of a node. */
 @Command(
         name = "revoke",
         description = {
             "Permanently revoke the keys of a node across the whole fabric.",
-            "Other nodes close their tunnels to it and reject its records as soon" + " as they receive the revocation. Its name and addresses stay reserved" + " for a replacement host."
+            "Other nodes close their tunnels to it and reject its records as soon"
+                    + " as they receive the revocation. Its name and addresses stay reserved"
+                    + " for a replacement host."
         },
         footer = {
-            "Run this on the cloud node that reads the manifests, with a node name" + " or a key prefix:",
+            "Run this on the cloud node that reads the manifests, with a node name"
+                    + " or a key prefix:",
             "  selvedge revoke edge9",
             "  selvedge revoke 3f0a91c2"
         })
@@ -40,68 +41,87 @@ final class RevokeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "NODE|KEY",
             description =
-                    "Node name, or at least the first eight hex digits of a key as" + " shown by 'selvedge nodes'.")
-    private String whom = "";
+                    "Node name, or at least the first eight hex digits of a key as"
+                            + " shown by 'selvedge nodes'.")
+    private String nameOrKey = "";
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        var enrolment = node.enrolment();
+        var enrollment = node.enrollment();
         var listed =
-                found(NodeInventory.read(enrolment, node.running().held(), Instant.now()).nodes());
+                findNode(
+                        NodeInventory.read(
+                                        enrollment,
+                                        node.runningAuthority().storedRecords(),
+                                        Instant.now())
+                                .nodes());
         var name = listed.name();
         if (name.equals(node.settings().name())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("cannot revoke %s: it is this host, which runs the authority." + " First restore a backup of the authority on a replacement host" + " (see docs/authority-backup.md), then run this command there")
+                    ("cannot revoke %s: it is this host, which runs the authority."
+                                    + " First restore a backup of the authority on a replacement host"
+                                    + " (see docs/authority-backup.md), then run this command there")
                             .formatted(name));
         }
-        var key = enrolment.revoke(name);
+        var key = enrollment.revoke(name);
         if (key == null) {
             CommandSummary.print(
                     spec.commandLine().getOut(),
-                    "%s has no valid keys to revoke; any pending invitation was canceled".formatted(name),
+                    "%s has no valid keys to revoke; any pending invitation was canceled"
+                            .formatted(name),
                     "to let a host join under this name, run: selvedge invite " + name);
             return ExitCode.DONE.code();
         }
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                ("revoked key %.8s of %s; each node disconnects from %s when it" + " receives the revocation")
+                ("revoked key %.8s of %s; each node disconnects from %s when it"
+                                + " receives the revocation")
                         .formatted(key, name, name),
-                next(listed).toArray(String[]::new));
+                nextSteps(listed).toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
-    private ListedNode found(List<ListedNode> nodes) {
-        var hex = whom.toLowerCase(Locale.ROOT);
+    private ListedNode findNode(List<ListedNode> nodes) {
+        var hex = nameOrKey.toLowerCase(Locale.ROOT);
         return nodes.stream()
-                .filter(each -> each.name().equals(whom))
+                .filter(each -> each.name().equals(nameOrKey))
                 .findFirst()
-                .or(() -> nodes.stream().filter(each -> each.hasKey(hex)).findFirst())
+                .or(() -> nodes.stream().filter(each -> each.hasKeyPrefix(hex)).findFirst())
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.NOT_FOUND,
-                                ("no node has the name or key prefix '%s'; run" + " 'selvedge nodes' to list the nodes")
-                                        .formatted(whom)));
+                                ("no node has the name or key prefix '%s'; run"
+                                                + " 'selvedge nodes' to list the nodes")
+                                        .formatted(nameOrKey)));
     }
 
-    private static List<String> next(ListedNode node) {
-        var next = new ArrayList<String>();
+    private static List<String> nextSteps(ListedNode node) {
+        var nextSteps = new ArrayList<String>();
         if (node.roles().contains(Role.CLOUD)) {
-            next.add(
-                    "the revoked node also had the authority's key; if that key may" + " be compromised, replace the authority (see" + " docs/authority-backup.md)");
+            nextSteps.add(
+                    "the revoked node also had the authority's key; if that key may"
+                            + " be compromised, replace the authority (see"
+                            + " docs/authority-backup.md)");
         }
         if (node.roles().contains(Role.CONNECTOR)) {
-            next.add(
-                    "the revoked node was a connector; edges without another" + " connector cannot reach the cloud and receive the revocation" + " only from neighboring nodes");
+            nextSteps.add(
+                    "the revoked node was a connector; edges without another"
+                            + " connector cannot reach the cloud and receive the revocation"
+                            + " only from neighboring nodes");
         }
-        next.add("to see which nodes have not received the revocation yet, run: selvedge convergence");
-        next.add(
-                ("to let this host or another join as %s with new keys, run:" + " selvedge invite %s")
+        nextSteps.add(
+                "to see which nodes have not received the revocation yet, run: selvedge convergence");
+        nextSteps.add(
+                ("to let this host or another join as %s with new keys, run:"
+                                + " selvedge invite %s")
                         .formatted(node.name(), node.name()));
-        next.add(
-                "to remove the node completely, remove it from its Communities," + " then run: selvedge delete node/" + node.name());
-        return next;
+        nextSteps.add(
+                "to remove the node completely, remove it from its Communities,"
+                        + " then run: selvedge delete node/"
+                        + node.name());
+        return nextSteps;
     }
 }

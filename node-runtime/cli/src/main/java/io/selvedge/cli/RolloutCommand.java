@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Base class for commands that change the manifests and wait until the affected nodes have applied the change.
+ * Base class for commands that change the manifests and wait until the affected nodes have applied
+ * the change.
  */
 abstract sealed class RolloutCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -34,36 +35,39 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             names = "--timeout",
             paramLabel = "TIME",
             defaultValue = "60s",
-            converter = DurationArgument.Patience.class,
-            description = "How long to wait for nodes to apply the change; 0 means do not wait" + " (default: ${DEFAULT-VALUE}).")
+            converter = DurationArgument.TimeoutConverter.class,
+            description =
+                    "How long to wait for nodes to apply the change; 0 means do not wait"
+                            + " (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
-    abstract ProposedChange draft(ManifestLocation place) throws IOException;
+    abstract ProposedChange proposal(ManifestLocation location) throws IOException;
 
     @Override
     public final Integer call() throws IOException, InterruptedException {
-        var place = manifests.place();
+        var location = manifests.location();
         var line = spec.commandLine();
-        var rollout = new Rollout(RolloutObserver.on(place.socket()), timeout, line.getErr());
-        var draft = draft(place);
-        var outcome = rollout.make(draft);
-        var next = new ArrayList<>(draft.edits());
-        next.addAll(draft.notes());
+        var rollout = new Rollout(RolloutObserver.on(location.socket()), timeout, line.getErr());
+        var proposal = proposal(location);
+        var outcome = rollout.apply(proposal);
+        var next = new ArrayList<>(proposal.edits());
+        next.addAll(proposal.notes());
         next.addAll(outcome.problems());
-        next.add("to see which nodes applied the change and how quickly, run: selvedge convergence " + outcome.change());
+        next.add(
+                "to see which nodes applied the change and how quickly, run: selvedge convergence "
+                        + outcome.change());
         next.add("to list the current objects, run: selvedge get");
-        CommandSummary.print(line.getOut(), outcome.says(), next.toArray(String[]::new));
+        CommandSummary.print(line.getOut(), outcome.message(), next.toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
-    /**
-     * Implements {@code selvedge apply}, which adds or replaces manifests.
-     */
+    /** Implements {@code selvedge apply}, which adds or replaces manifests. */
     @Command(
             name = "apply",
             description = {
                 "Apply manifests and wait until all affected nodes have applied the change.",
-                "A rejected change is rolled back. Exits with 1 if some nodes have" + " not applied the change before the timeout."
+                "A rejected change is rolled back. Exits with 1 if some nodes have"
+                        + " not applied the change before the timeout."
             },
             footer = {
                 "  selvedge apply -f communities.yaml",
@@ -76,22 +80,24 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
                 required = true,
                 paramLabel = "PATH",
                 description =
-                        "Manifest file, directory of manifests, or - for standard" + " input. A file replaces the existing file with the same" + " name. Objects that another file already declares are" + " updated in that file.")
+                        "Manifest file, directory of manifests, or - for standard"
+                                + " input. A file replaces the existing file with the same"
+                                + " name. Objects that another file already declares are"
+                                + " updated in that file.")
         private Path path = Path.of("");
 
         @Override
-        ProposedChange draft(ManifestLocation place) throws IOException {
-            return ProposedChange.of(place, path, null);
+        ProposedChange proposal(ManifestLocation location) throws IOException {
+            return ProposedChange.of(location, path, null);
         }
     }
 
-    /**
-     * Implements {@code selvedge delete}, which removes manifest files or single objects.
-     */
+    /** Implements {@code selvedge delete}, which removes manifest files or single objects. */
     @Command(
             name = "delete",
             description =
-                    "Delete manifests or objects, and wait until all affected nodes" + " have applied the change.",
+                    "Delete manifests or objects, and wait until all affected nodes"
+                            + " have applied the change.",
             footer = {
                 "  selvedge delete communities.yaml",
                 "  selvedge delete -f line-3.yaml",
@@ -101,26 +107,30 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "NAME",
-                description = "Name of a manifest file that the authority reads, or one object as" + " KIND/NAME.")
+                description =
+                        "Name of a manifest file that the authority reads, or one object as"
+                                + " KIND/NAME.")
         private @Nullable String name;
 
         @Option(
                 names = {"-f", "--file"},
                 paramLabel = "PATH",
                 description =
-                        "Delete the objects listed in this file, directory or -" + " (standard input), whichever manifest declares them.")
+                        "Delete the objects listed in this file, directory or -"
+                                + " (standard input), whichever manifest declares them.")
         private @Nullable Path path;
 
         @Override
-        ProposedChange draft(ManifestLocation place) throws IOException {
+        ProposedChange proposal(ManifestLocation location) throws IOException {
             if ((name == null) == (path == null)) {
                 throw new CommandException(
                         ExitCode.USAGE,
-                        "specify exactly one thing to delete: KIND/NAME, the name" + " of a manifest file, or -f PATH");
+                        "specify exactly one thing to delete: KIND/NAME, the name"
+                                + " of a manifest file, or -f PATH");
             }
             return path == null
-                    ? ProposedChange.of(place, null, name)
-                    : ProposedChange.without(place, path);
+                    ? ProposedChange.of(location, null, name)
+                    : ProposedChange.without(location, path);
         }
     }
 }

@@ -17,39 +17,46 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge authority rollover}, which replaces the CA that signs node certificates.
+ * Implements {@code selvedge authority rollover}, which replaces the CA that signs node
+ * certificates.
  */
 @Command(
         name = "rollover",
         description = {
-            "Replace the CA for node certificates without downtime, and show which" + " nodes are pending.",
-            "If you stop this command, the authority continues the rollover. Run" + " the command again to see the progress."
+            "Replace the CA for node certificates without downtime, and show which"
+                    + " nodes are pending.",
+            "If you stop this command, the authority continues the rollover. Run"
+                    + " the command again to see the progress."
         },
-        footer = {"Run this on the cloud node that reads the manifests:", "  selvedge authority rollover"})
+        footer = {
+            "Run this on the cloud node that reads the manifests:",
+            "  selvedge authority rollover"
+        })
 final class RolloverCommand implements Callable<Integer> {
-    private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final int NAMED = 10;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final int MAX_LISTED_NODES = 10;
 
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var enrolment = node.enrolment();
-        var rollover = new CaRollover(enrolment.authority());
+        var enrollment = node.enrollment();
+        var rollover = new CaRollover(enrollment.authority());
         var granted =
-                NodeInventory.read(enrolment, node.running().held(), Instant.now())
-                        .believed()
+                NodeInventory.read(
+                                enrollment, node.runningAuthority().storedRecords(), Instant.now())
+                        .view()
                         .grants()
                         .values();
         var out = spec.commandLine().getOut();
 
-        rollover.requireBelievedBy(node.settings().enrolment());
-        rollover.begin(Instant.now());
-        var said = "";
+        rollover.requireTrustedBy(node.settings().enrollment());
+        rollover.start(Instant.now());
+        var lastPrinted = "";
         while (rollover.step() != CaRollover.Step.NONE) {
             var step = rollover.step();
-            var behind =
+            var pending =
                     granted.stream()
                             .map(grant -> grant.payload())
                             .filter(grant -> rollover.waitsFor(grant, step))
@@ -59,28 +66,33 @@ final class RolloverCommand implements Callable<Integer> {
             var line =
                     "%s; waiting for %d of %d nodes: %s"
                             .formatted(
-                                    words(step),
-                                    behind.size(),
+                                    describe(step),
+                                    pending.size(),
                                     granted.size(),
                                     String.join(
                                             ", ",
-                                            behind.subList(0, Math.min(NAMED, behind.size()))));
-            if (!behind.isEmpty() && !line.equals(said)) {
+                                            pending.subList(
+                                                    0,
+                                                    Math.min(MAX_LISTED_NODES, pending.size()))));
+            if (!pending.isEmpty() && !line.equals(lastPrinted)) {
                 out.println(line);
                 out.flush();
-                said = line;
+                lastPrinted = line;
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
         CommandSummary.print(
                 out,
-                "CA rollover complete: all nodes have certificates from the new CA" + " and trust only that CA",
-                "existing backups contain the old CA; create a new backup: selvedge" + " authority export --with-key FILE",
-                "existing invitations and the output of 'selvedge invite --tokens'" + " refer to the old CA; create them again");
+                "CA rollover complete: all nodes have certificates from the new CA"
+                        + " and trust only that CA",
+                "existing backups contain the old CA; create a new backup: selvedge"
+                        + " authority export --with-key FILE",
+                "existing invitations and the output of 'selvedge invite --tokens'"
+                        + " refer to the old CA; create them again");
         return ExitCode.DONE.code();
     }
 
-    private static String words(CaRollover.Step step) {
+    private static String describe(CaRollover.Step step) {
         return switch (step) {
             case ADD -> "step 1/3: adding the new CA to the CAs that nodes trust";
             case REISSUE -> "step 2/3: issuing node certificates from the new CA";

@@ -3,13 +3,13 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.node.ConvergenceCommand;
+import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.node.ExplainCommand;
 import io.selvedge.cli.node.FastPathArgs;
 import io.selvedge.cli.node.NamedCommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.node.PingCommand;
-import io.selvedge.cli.node.QueriesCommand;
 import io.selvedge.cli.node.ResolveCommand;
 import io.selvedge.cli.node.ServiceCommand;
 import io.selvedge.cli.node.WhyNotCommand;
@@ -20,7 +20,7 @@ import picocli.CommandLine;
 
 /** The full {@code selvedge} command: the commands of {@link NodeMain} plus fabric management. */
 public final class Selvedge {
-    private static final List<String> NAMES =
+    private static final List<String> COMMAND_NAMES =
             List.of(
                     "apply",
                     "authority",
@@ -68,8 +68,8 @@ public final class Selvedge {
     }
 
     /** Returns the fast-path handler for the arguments, or null if picocli must parse them. */
-    public static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
-        var lab = question.whom().get("--lab");
+    public static FastPathArgs.@Nullable Action answer(FastPathArgs question) {
+        var lab = question.targetOptions().get("--lab");
         if (lab != null && !extension.labSelector(lab).isGiven()) {
             return null;
         }
@@ -80,9 +80,9 @@ public final class Selvedge {
 
     /** Returns the root command. If {@code args} name a subcommand, it has only that subcommand. */
     public static CommandLine commandLine(String... args) {
-        var names = new ArrayList<>(NAMES);
+        var names = new ArrayList<>(COMMAND_NAMES);
         names.addAll(extension.commands().names());
-        var line = NodeMain.commandLine(new NamedCommands(names, Selvedge::make), args);
+        var line = NodeMain.commandLine(new NamedCommands(names, Selvedge::createCommand), args);
         line.getCommandSpec()
                 .usageMessage()
                 .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
@@ -90,19 +90,19 @@ public final class Selvedge {
         return line;
     }
 
-    private static Object make(String name) {
+    private static Object createCommand(String name) {
         return switch (name) {
             case "apply" -> new RolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "cluster-info" -> new ClusterInfoCommand();
-            case "man" -> new ManualCommand();
+            case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new RolloutCommand.Delete();
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
-            case "enroll" -> new EnrolCommand();
+            case "enroll" -> new EnrollCommand();
             case "explain" -> new ExplainCommand(new AuthorityClient());
             case "get" -> new GetCommand();
             case "history" -> new HistoryCommand();
@@ -112,14 +112,14 @@ public final class Selvedge {
             case "plan" -> new PlanCommand();
             case "revoke" -> new RevokeCommand();
             case "resolve" -> new ResolveCommand(new AuthorityClient());
-            case "dns-log" -> new QueriesCommand();
+            case "dns-log" -> new DnsLogCommand();
             case "service" -> new ServiceCommand(new AuthorityClient());
             case "status" -> new StatusCommand();
             case "topology" -> new TopologyCommand();
             case "cds-keys" -> new CdsKeysCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
-            default -> extension.commands().make().apply(name);
+            default -> extension.commands().factory().apply(name);
         };
     }
 }

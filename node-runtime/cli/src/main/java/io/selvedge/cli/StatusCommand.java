@@ -24,83 +24,87 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/**
- * Implements {@code selvedge status}, which shows the current or past state of the fabric.
- */
+/** Implements {@code selvedge status}, which shows the current or past state of the fabric. */
 @Command(
         name = "status",
-        description = "Show the nodes, tunnels, Communities and services of the fabric, now or at" + " a past time.",
+        description =
+                "Show the nodes, tunnels, Communities and services of the fabric, now or at"
+                        + " a past time.",
         footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
 final class StatusCommand extends PointInTimeCommand {
-    private static final int SERVICES_MAX = 30;
+    private static final int MAX_LISTED_SERVICES = 30;
 
-    private static final int PATIENCE_SECONDS = 5;
+    private static final int CHECK_TIMEOUT_SECONDS = 5;
 
     /**
-     * The server-side deadline for health checks, in milliseconds. It is shorter than the client timeout, so that one unresponsive node does not discard the responses of all others.
+     * The server-side deadline for health checks, in milliseconds. It is shorter than the client
+     * timeout, so that one unresponsive node does not discard the responses of all others.
      */
-    private static final Map<String, String> WITHIN = Map.of("within", "4500");
+    private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "4500");
 
-    private static final JsonView NOTHING = new JsonView(Map.of());
-    private static final String UNWELL =
+    private static final JsonView EMPTY = new JsonView(Map.of());
+    private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
 
-    @Mixin private WaitOption patience = new WaitOption();
+    @Mixin private WaitOption waitOption = new WaitOption();
 
-    private CompletableFuture<JsonView> asked = new CompletableFuture<>();
+    private CompletableFuture<JsonView> firstChecks = new CompletableFuture<>();
 
     StatusCommand() {
         super("/v1/status", "nodes");
     }
 
     @Override
-    FastPathArgs.Answer answer(FastPathArgs question) {
-        patience = WaitOption.of(question.hurried());
+    FastPathArgs.Action answer(FastPathArgs question) {
+        waitOption = WaitOption.of(question.noWait());
         return super.answer(question);
     }
 
     /**
-     * Prints the status. The health checks of the nodes run concurrently with the query to the authority.
+     * Prints the status. The health checks of the nodes run concurrently with the query to the
+     * authority.
      */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
-        asked = checks(true);
+        firstChecks = checks(true);
         var code = super.print(out);
-        if (patience.goesOn(out, asked.join())) {
+        if (waitOption.reportPending(out, firstChecks.join())) {
             out.print(
-                    latecomers(asked.join().texts("pending"), withTheSilent(checks(false).join())));
+                    formatLateResults(
+                            firstChecks.join().texts("pending"),
+                            healthIncludingUnresponsive(checks(false).join())));
             out.flush();
         }
         return code;
     }
 
-    private CompletableFuture<JsonView> checks(boolean atOnce) {
-        return present()
+    private CompletableFuture<JsonView> checks(boolean quick) {
+        return liveApi()
                 .map(api ->
-                        CompletableFuture.supplyAsync(() -> checks(api, atOnce))
-                                .completeOnTimeout(NOTHING, PATIENCE_SECONDS, TimeUnit.SECONDS))
-                .orElse(CompletableFuture.completedFuture(NOTHING));
+                        CompletableFuture.supplyAsync(() -> checks(api, quick))
+                                .completeOnTimeout(EMPTY, CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                .orElse(CompletableFuture.completedFuture(EMPTY));
     }
 
-    private static JsonView checks(FabricApi api, boolean atOnce) {
+    private static JsonView checks(FabricApi api, boolean quick) {
         var none = new LinkedHashMap<String, String>();
         try {
-            return atOnce
-                    ? WaitOption.glance(api, "checks", none)
-                    : new JsonView(api.ask("checks", new LinkedHashMap<>(WITHIN)));
-        } catch (IOException | CommandException nobody) {
-            return NOTHING;
+            return quick
+                    ? WaitOption.quickQuery(api, "checks", none)
+                    : new JsonView(api.query("checks", new LinkedHashMap<>(CHECK_DEADLINE)));
+        } catch (IOException | CommandException unreachable) {
+            return EMPTY;
         }
     }
 
-    private static Map<String, JsonView> answered(JsonView checks) {
+    private static Map<String, JsonView> healthByNode(JsonView checks) {
         var health = new HashMap<String, JsonView>();
         checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
         return health;
     }
 
-    private static Map<String, JsonView> withTheSilent(JsonView checks) {
-        var health = answered(checks);
+    private static Map<String, JsonView> healthIncludingUnresponsive(JsonView checks) {
+        var health = healthByNode(checks);
         checks.texts("pending")
                 .forEach(name ->
                         health.put(
@@ -116,9 +120,10 @@ final class StatusCommand extends PointInTimeCommand {
         return health;
     }
 
-    private static String latecomers(List<String> names, Map<String, JsonView> health) {
+    private static String formatLateResults(List<String> names, Map<String, JsonView> health) {
         if (health.isEmpty()) {
-            return "! no health results arrived in time; to check again with a longer" + " timeout, run: selvedge doctor\n";
+            return "! no health results arrived in time; to check again with a longer"
+                    + " timeout, run: selvedge doctor\n";
         }
         var late = names.stream().filter(health::containsKey).map(health::get).toList();
         var table = new Table("NODE", "HEALTH", "DROPPED", "PROBLEM");
@@ -128,13 +133,13 @@ final class StatusCommand extends PointInTimeCommand {
                         check.text("health"),
                         check.text("dropped"),
                         check.text("problem")));
-        return table.filled() + warning(health.values());
+        return table.toCompactString() + warning(health.values());
     }
 
     private static String warning(Collection<JsonView> checks) {
         return checks.stream().allMatch(check -> check.text("health").equals("healthy"))
                 ? ""
-                : "\n" + UNWELL;
+                : "\n" + UNHEALTHY_WARNING;
     }
 
     @Override
@@ -155,7 +160,7 @@ final class StatusCommand extends PointInTimeCommand {
         }
         var services = new Table("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE");
         var all = status.objects("services");
-        for (var service : all.subList(0, Math.min(all.size(), SERVICES_MAX))) {
+        for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
             services.row(
                     service.text("name"),
                     service.list("clusterIps"),
@@ -167,22 +172,23 @@ final class StatusCommand extends PointInTimeCommand {
         status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
 
         // Format these tables while the health checks are still running.
-        var others = Stream.of(tunnels, communities, services).map(Table::filled).toList();
-        var health = answered(asked.join());
+        var others = Stream.of(tunnels, communities, services).map(Table::toCompactString).toList();
+        var health = healthByNode(firstChecks.join());
         var tables =
-                Stream.concat(Stream.of(nodes(status, health).filled()), others.stream())
+                Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         return problems
                 + tables
-                + (all.size() > SERVICES_MAX
-                        ? "%d more services are not shown; use -o json to list all\n".formatted(all.size() - SERVICES_MAX)
+                + (all.size() > MAX_LISTED_SERVICES
+                        ? "%d more services are not shown; use -o json to list all\n"
+                                .formatted(all.size() - MAX_LISTED_SERVICES)
                         : "")
                 + warning(health.values());
     }
 
     private Table nodes(JsonView status, Map<String, JsonView> health) {
-        var awaited = Set.copyOf(asked.join().texts("pending"));
+        var pending = Set.copyOf(firstChecks.join().texts("pending"));
         var nodes =
                 new Table(
                         "NODE",
@@ -196,10 +202,10 @@ final class StatusCommand extends PointInTimeCommand {
                         "LAST SEEN",
                         "PROBLEM");
         for (var node : status.objects("nodes")) {
-            var check = health.getOrDefault(node.text("name"), NOTHING);
+            var check = health.getOrDefault(node.text("name"), EMPTY);
             nodes.row(
                     node.text("name"),
-                    awaited.contains(node.text("name")) ? "pending" : check.text("health"),
+                    pending.contains(node.text("name")) ? "pending" : check.text("health"),
                     check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),

@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
 
 /**
  * Parses the points in time that users type on the command line.
- * <p>Accepts ISO 8601 with an offset or in the local time zone, short forms such as {@code 14:00}, {@code yesterday 14:00} and {@code 2026-11-22 14:00}, the word {@code now}, and durations before now such as {@code 10m} or {@code 2h30m}.
+ *
+ * <p>Accepts ISO 8601 with an offset or in the local time zone, short forms such as {@code 14:00},
+ * {@code yesterday 14:00} and {@code 2026-11-22 14:00}, the word {@code now}, and durations before
+ * now such as {@code 10m} or {@code 2h30m}.
  */
 final class TimeParser {
     private static final Pattern AGO = Pattern.compile("((\\d+)([smhdw]))+( ago)?");
@@ -35,13 +38,15 @@ final class TimeParser {
 
     /**
      * Parses a point in time.
-     * @throws IllegalArgumentException if the text is invalid; the message lists the accepted formats
+     *
+     * @throws IllegalArgumentException if the text is invalid; the message lists the accepted
+     *     formats
      */
     Instant parse(String text) {
-        var said = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
-        return first(
-                        said,
-                        this::ago,
+        var input = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
+        return firstMatch(
+                        input,
+                        this::parseRelative,
                         this::day,
                         form(written -> OffsetDateTime.parse(written).toInstant()),
                         form(written -> local(LocalDateTime.parse(written.replace(' ', 't')))),
@@ -49,26 +54,28 @@ final class TimeParser {
                         form(written -> local(now.toLocalDate().atTime(LocalTime.parse(written)))))
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                ("invalid time '%s': use a format such as" + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00," + " yesterday 14:00, 10m or now")
+                                ("invalid time '%s': use a format such as"
+                                                + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
+                                                + " yesterday 14:00, 10m or now")
                                         .formatted(text)));
     }
 
-    private Optional<Instant> ago(String said) {
-        if (said.equals("now")) {
+    private Optional<Instant> parseRelative(String input) {
+        if (input.equals("now")) {
             return Optional.of(now.toInstant());
         }
-        if (!AGO.matcher(said).matches()) {
+        if (!AGO.matcher(input).matches()) {
             return Optional.empty();
         }
         try {
-            return Optional.of(now.toInstant().minus(DurationArgument.sum(said)));
+            return Optional.of(now.toInstant().minus(DurationArgument.sum(input)));
         } catch (ArithmeticException | NumberFormatException | DateTimeException tooLong) {
             return Optional.empty();
         }
     }
 
-    private Optional<Instant> day(String said) {
-        var words = said.split(" ", 2);
+    private Optional<Instant> day(String input) {
+        var words = input.split(" ", 2);
         var day =
                 switch (words[0]) {
                     case "today" -> now.toLocalDate();
@@ -88,10 +95,10 @@ final class TimeParser {
     }
 
     @SafeVarargs
-    private static Optional<Instant> first(
-            String said, Function<String, Optional<Instant>>... forms) {
+    private static Optional<Instant> firstMatch(
+            String input, Function<String, Optional<Instant>>... forms) {
         for (var form : forms) {
-            var moment = form.apply(said);
+            var moment = form.apply(input);
             if (moment.isPresent()) {
                 return moment;
             }

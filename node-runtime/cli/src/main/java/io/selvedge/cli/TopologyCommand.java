@@ -8,9 +8,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Implements {@code selvedge topology}, which shows the current or past links between nodes.
- */
+/** Implements {@code selvedge topology}, which shows the current or past links between nodes. */
 @Command(
         name = "topology",
         description = "Show the sites and the links between nodes, now or at a past time.",
@@ -21,7 +19,7 @@ import picocli.CommandLine.Option;
         })
 final class TopologyCommand extends PointInTimeCommand {
     @Option(names = "--svg", description = "Print the topology as an SVG image.")
-    private boolean picture;
+    private boolean svg;
 
     TopologyCommand() {
         super("/v1/topology", "sites");
@@ -29,7 +27,7 @@ final class TopologyCommand extends PointInTimeCommand {
 
     @Override
     String page(JsonView topology) {
-        return picture ? TopologyPicture.of(topology) : super.page(topology);
+        return svg ? TopologySvgRenderer.render(topology) : super.page(topology);
     }
 
     @Override

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.ProposedChange;
-import io.selvedge.apply.Validation;
+import io.selvedge.apply.ValidationResult;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "validate",
         description = {
-            "Check manifests and print each error with its file, line, field and" + " suggested fix.",
+            "Check manifests and print each error with its file, line, field and"
+                    + " suggested fix.",
             "With --config, also check them against the authority's manifests. Without a PATH, check only the authority's manifests."
         },
         footer = {
@@ -30,7 +31,7 @@ final class ValidateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestsOptions manifests = new ManifestsOptions();
 
-    @Mixin private PathArgument named = new PathArgument();
+    @Mixin private PathArgument pathArgument = new PathArgument();
 
     @Override
     public Integer call() throws IOException {
@@ -38,19 +39,19 @@ final class ValidateCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         validation.errors().forEach(out::println);
         if (validation.errors().isEmpty()) {
-            out.println(validation.good());
+            out.println(validation.successMessage());
         }
-        CommandSummary.next(out, validation.notes().toArray(String[]::new));
+        CommandSummary.printNextSteps(out, validation.notes().toArray(String[]::new));
         return (validation.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
-    private Validation validation() throws IOException {
-        var path = named.get();
+    private ValidationResult validation() throws IOException {
+        var path = pathArgument.get();
         if (path == null) {
-            return Validation.of(manifests.place());
+            return ValidationResult.of(manifests.location());
         }
-        return manifests.areGiven()
-                ? Validation.of(ProposedChange.of(manifests.place(), path, null))
-                : Validation.alone(path);
+        return manifests.isSpecified()
+                ? ValidationResult.of(ProposedChange.of(manifests.location(), path, null))
+                : ValidationResult.standalone(path);
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchException;
 
-import io.selvedge.cli.node.NodeSocket;
+import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.Failure;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -24,73 +24,79 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 class AuthorityClientTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Command
-    private record Asking(@Mixin AuthorityClient client) {}
+    private record ClientCommand(@Mixin AuthorityClient client) {}
 
     @Test
-    void onAHostItsOwnNodeIsAsked() throws IOException {
-        var installed = node("installed");
-        var other = node("other");
-        try (var _ = answering("installed");
-                var _ = answering("other")) {
-            assertThat(asked(installed)).isEqualTo("installed");
-            assertThat(asked(installed, "--config", other.toString())).isEqualTo("other");
-            assertThat(asked(installed, "--socket", folder.resolve("other/node.sock").toString()))
+    void queriesInstalledNodeUnlessOptionSelectsAnother() throws IOException {
+        var installed = createNodeConfig("installed");
+        var other = createNodeConfig("other");
+        try (var _ = startServer("installed");
+                var _ = startServer("other")) {
+            assertThat(queriedNode(installed)).isEqualTo("installed");
+            assertThat(queriedNode(installed, "--config", other.toString())).isEqualTo("other");
+            assertThat(
+                            queriedNode(
+                                    installed,
+                                    "--socket",
+                                    directory.resolve("other/node.sock").toString()))
                     .isEqualTo("other");
         }
     }
 
     @Test
-    void nobodyToAskIsSaid() {
-        var said = new StringWriter();
-        var failure = catchException(() -> asked(folder.resolve("none")));
+    void reportsUsageErrorWhenNoNodeIsInstalled() {
+        var output = new StringWriter();
+        var failure = catchException(() -> queriedNode(directory.resolve("none")));
 
-        assertThat(Failure.print(failure, new PrintWriter(said))).isEqualTo(ExitCode.USAGE.code());
-        assertThat(said.toString()).contains("--config").hasLineCount(1);
+        assertThat(CommandFailure.print(failure, new PrintWriter(output)))
+                .isEqualTo(ExitCode.USAGE.code());
+        assertThat(output.toString()).contains("--config").hasLineCount(1);
     }
 
     @Test
-    void aNodeIsAskedThoughItsSettingsAreWrongByNow() throws IOException {
+    void queriesNodeWhoseConfigHasBecomeInvalid() throws IOException {
         var installed =
                 Files.writeString(
-                        node("edited"),
+                        createNodeConfig("edited"),
                         "\nselvedge.node.control-port = none",
                         StandardOpenOption.APPEND);
-        try (var _ = answering("edited")) {
-            assertThat(asked(installed)).isEqualTo("edited");
+        try (var _ = startServer("edited")) {
+            assertThat(queriedNode(installed)).isEqualTo("edited");
         }
     }
 
     @Test
-    void soIsOneWhoseFolderIsPutTogether() throws IOException {
+    void queriesNodeWhoseDataDirUsesSubstitution() throws IOException {
         var installed =
                 Files.writeString(
-                        node("parts"),
-                        "\nbase = \"%s\"\nselvedge.node.data-dir = ${base}/parts".formatted(folder),
+                        createNodeConfig("parts"),
+                        "\nbase = \"%s\"\nselvedge.node.data-dir = ${base}/parts"
+                                .formatted(directory),
                         StandardOpenOption.APPEND);
-        try (var _ = answering("parts")) {
-            assertThat(asked(installed)).isEqualTo("parts");
+        try (var _ = startServer("parts")) {
+            assertThat(queriedNode(installed)).isEqualTo("parts");
         }
     }
 
-    private Path node(String name) throws IOException {
-        var data = Files.createDirectory(folder.resolve(name));
+    private Path createNodeConfig(String name) throws IOException {
+        var data = Files.createDirectory(directory.resolve(name));
         return Files.writeString(
-                folder.resolve(name + ".conf"),
+                directory.resolve(name + ".conf"),
                 "selvedge.node { name = edge1, data-dir = \"%s\", enrolment = x }".formatted(data));
     }
 
-    private LineServer answering(String name) throws IOException {
+    private LineServer startServer(String name) throws IOException {
         var answer = "{\"status\":200,\"body\":{\"node\":\"%s\"}}".formatted(name);
         return LineServer.open(
-                folder.resolve(name + "/node.sock"), LineServer.Answers.of(_ -> answer));
+                directory.resolve(name + "/node.sock"), LineServer.Handler.of(_ -> answer));
     }
 
-    private static @Nullable Object asked(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocket(installed), null);
-        new CommandLine(new Asking(client)).parseArgs(args);
+    private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {
+        var client = new AuthorityClient(new NodeSocketClient(installed), null);
+        new CommandLine(new ClientCommand(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }
 }

@@ -12,7 +12,7 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.NodeDirectory;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.files.OfflineRoot;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.AuthorityConstraints;
@@ -53,15 +53,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the {@code authority} commands that export, import and rebuild the authority's journal.
- */
+/** Tests the {@code authority} commands that export, import and rebuild the authority's journal. */
 class AuthorityCommandTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
 
-    @TempDir Path folder;
-    private final StringWriter said = new StringWriter();
+    @TempDir Path directory;
+    private final StringWriter output = new StringWriter();
     private final RecordKeys root = RecordKeys.generate(RANDOM);
     private final RecordKeys authority = RecordKeys.generate(RANDOM);
     private final TreeMap<String, RecordKeys> nodes = new TreeMap<>();
@@ -74,27 +72,27 @@ class AuthorityCommandTest {
         }
         published.addAll(records());
         store("connector", published);
-        place("first", root);
-        AtomicFile.writeSecret(folder.resolve("first/authority.key"), authority.toPem());
+        createCloudNode("first", root);
+        AtomicFile.writeSecret(directory.resolve("first/authority.key"), authority.toPem());
     }
 
     @Test
-    void whatNodesHoldBecomesAJournalThatGoesOutAndIn() throws IOException {
-        var passphrase = folder.resolve("passphrase");
+    void rebuildsJournalFromNodeRecordsThenExportsAndImportsIt() throws IOException {
+        var passphrase = directory.resolve("passphrase");
         AtomicFile.writeSecret(passphrase, "as long as it takes\n");
-        var file = folder.resolve("backup.jsonl.gz");
+        var file = directory.resolve("backup.jsonl.gz");
         rebuild("first", "connector");
-        assertThat(said.toString()).contains("3 nodes", "epoch 2");
+        assertThat(output.toString()).contains("3 nodes", "epoch 2");
         run(ExitCode.DONE, "export", "first", "--with-key", "--passphrase-file", passphrase, file);
 
-        place("second", root);
+        createCloudNode("second", root);
         run(ExitCode.DONE, "import", "second", "--with-key", "--passphrase-file", passphrase, file);
 
         for (var secret : List.of("authority.key", "ca.key", "ca.crt")) {
-            assertThat(folder.resolve("second").resolve(secret))
-                    .hasSameTextualContentAs(folder.resolve("first").resolve(secret));
+            assertThat(directory.resolve("second").resolve(secret))
+                    .hasSameTextualContentAs(directory.resolve("first").resolve(secret));
         }
-        var again = folder.resolve("again.jsonl");
+        var again = directory.resolve("again.jsonl");
         run(ExitCode.DONE, "export", "second", again);
         assertThat(Files.readString(again))
                 .contains("\"event\":\"address-given\"")
@@ -105,95 +103,97 @@ class AuthorityCommandTest {
      * Without the revocation, an unauthorized host could join under the name of the revoked node.
      */
     @Test
-    void whoWasRevokedIsSoInAFolderThatIsMadeWhole() throws IOException {
+    void keepsRevocationsWhenRebuildingAuthorityDirectory() throws IOException {
         var key = RecordKeys.generate(RANDOM).recordKey();
-        var held = new ArrayList<>(published);
-        held.add(
+        var stored = new ArrayList<>(published);
+        stored.add(
                 signer(authority)
                         .sign(
                                 new Subject(CLUSTER, "key:" + key.hex()),
                                 new Scope.Fabric(),
                                 new Version(1, 1_000),
                                 Revocation.ofNode(key, "edge3", null)));
-        store("connector-later", held);
+        store("connector-later", stored);
 
         rebuild("first", "connector-later");
 
-        var registered = new RegistrationsFolder(folder.resolve("first")).read();
+        var registered = new RegistrationStore(directory.resolve("first")).read();
         assertThat(registered.revoked()).containsExactly("edge3");
         assertThat(registered.byNode()).containsOnlyKeys("cloud1", "edge1", "edge2");
     }
 
     @Test
-    void whatDoesNotFitIsRefusedInOneLine() throws IOException {
+    void rejectsInvalidImportOrExportWithOneLineError() throws IOException {
         rebuild("first", "connector");
-        var file = folder.resolve("backup.jsonl");
+        var file = directory.resolve("backup.jsonl");
         run(ExitCode.DONE, "export", "first", file);
 
         run(ExitCode.FAILED, "import", "first", file);
-        refused("already: name an empty one");
+        assertRejected("already: name an empty one");
         run(ExitCode.FAILED, "export", "first", file);
-        refused("is there already: name a new file");
-        place("foreign", RecordKeys.generate(RANDOM));
+        assertRejected("is there already: name a new file");
+        createCloudNode("foreign", RecordKeys.generate(RANDOM));
         run(ExitCode.FAILED, "import", "foreign", file);
-        refused("name a backup of this fabric");
-        place("other", root);
+        assertRejected("name a backup of this fabric");
+        createCloudNode("other", root);
         AtomicFile.writeSecret(
-                folder.resolve("other/authority.key"), RecordKeys.generate(RANDOM).toPem());
+                directory.resolve("other/authority.key"), RecordKeys.generate(RANDOM).toPem());
         run(ExitCode.FAILED, "import", "other", file);
-        refused("move that key away");
+        assertRejected("move that key away");
         run(ExitCode.FAILED, "import", "other", "--with-key", "--passphrase-file", file, file);
-        refused("move that key away");
-        place("empty", root);
+        assertRejected("move that key away");
+        createCloudNode("empty", root);
         run(ExitCode.FAILED, "import", "empty", "--with-key", "--passphrase-file", file, file);
-        refused("holds no private key");
-        run(ExitCode.FAILED, "import", "empty", folder.resolve("first/authority.key"));
-        refused("authority.key is damaged at line 1");
+        assertRejected("holds no private key");
+        run(ExitCode.FAILED, "import", "empty", directory.resolve("first/authority.key"));
+        assertRejected("authority.key is damaged at line 1");
         var text = Files.readString(file);
         Files.writeString(file, text.replaceFirst("address-given", "address-taken"));
         run(ExitCode.FAILED, "import", "empty", file);
-        refused("is damaged");
+        assertRejected("is damaged");
         Files.writeString(file, text);
         run(ExitCode.FAILED, "import", "empty", file);
-        refused("put the authority's key there first");
-        AtomicFile.writeSecret(folder.resolve("empty/authority.key"), authority.toPem());
+        assertRejected("put the authority's key there first");
+        AtomicFile.writeSecret(directory.resolve("empty/authority.key"), authority.toPem());
         run(ExitCode.DONE, "import", "empty", file);
-        assertThat(folder.resolve("empty/trust")).as("the authority directory is restored").exists();
+        assertThat(directory.resolve("empty/trust"))
+                .as("the authority directory is restored")
+                .exists();
     }
 
     @Test
-    void theStoreOfAnEdgeIsNotTakenForAll() throws IOException {
-        var kept =
+    void rejectsRebuildFromPartialStoreOfEdge() throws IOException {
+        var edgeRecords =
                 published.stream()
                         .filter(record -> !record.scope().equals(scope("edge2")))
                         .toList();
-        store("edge", kept);
-        run(ExitCode.USAGE, "rebuild", "first", "--from", folder.resolve("edge"));
-        refused("edge edge1 alone would keep all of these records");
-        run(ExitCode.DONE, "rebuild", "first", "--whole", "--from", folder.resolve("edge"));
-        run(ExitCode.FAILED, "rebuild", "first", "--from", folder.resolve("first"));
-        refused("holds no records: name the data-dir of a node");
+        store("edge", edgeRecords);
+        run(ExitCode.USAGE, "rebuild", "first", "--from", directory.resolve("edge"));
+        assertRejected("edge edge1 alone would keep all of these records");
+        run(ExitCode.DONE, "rebuild", "first", "--whole", "--from", directory.resolve("edge"));
+        run(ExitCode.FAILED, "rebuild", "first", "--from", directory.resolve("first"));
+        assertRejected("holds no records: name the data-dir of a node");
     }
 
     /**
      * An authority with an untrusted key would look healthy, but no node would accept its records.
      */
     @Test
-    void noJournalIsBuiltForAKeyThatNobodyObeys() throws IOException {
+    void rejectsRebuildWithUntrustedAuthorityKey() throws IOException {
         AtomicFile.writeSecret(
-                folder.resolve("first/authority.key"), RecordKeys.generate(RANDOM).toPem());
-        run(ExitCode.FAILED, "rebuild", "first", "--from", folder.resolve("connector"));
-        refused("which no node obeys");
+                directory.resolve("first/authority.key"), RecordKeys.generate(RANDOM).toPem());
+        run(ExitCode.FAILED, "rebuild", "first", "--from", directory.resolve("connector"));
+        assertRejected("which no node obeys");
     }
 
     @Test
-    void aLostKeyIsReplacedByTheRootsWord() throws IOException {
-        var rootKey = folder.resolve("root.key");
+    void replacesLostAuthorityKeyUsingRootKey() throws IOException {
+        var rootKey = directory.resolve("root.key");
         AtomicFile.writeSecret(rootKey, root.toPem());
-        var key = folder.resolve("first/authority.key");
+        var key = directory.resolve("first/authority.key");
         Files.delete(key);
-        run(ExitCode.USAGE, "rebuild", "first", "--from", folder.resolve("connector"));
-        refused("add --new-key and --root-key FILE");
+        run(ExitCode.USAGE, "rebuild", "first", "--from", directory.resolve("connector"));
+        assertRejected("add --new-key and --root-key FILE");
 
         run(
                 ExitCode.DONE,
@@ -203,9 +203,9 @@ class AuthorityCommandTest {
                 "--root-key",
                 rootKey,
                 "--from",
-                folder.resolve("connector"));
+                directory.resolve("connector"));
         var next = RecordKeys.fromPem(Files.readString(key).strip()).recordKey();
-        assertThat(said.toString()).contains("new authority " + next, "signed anew");
+        assertThat(output.toString()).contains("new authority " + next, "signed anew");
         assertThat(view("first").isAuthority(next)).isTrue();
         assertThat(view("first").grants())
                 .as("the lost key stays trusted until it is retired")
@@ -213,23 +213,24 @@ class AuthorityCommandTest {
 
         var lost = authority.recordKey().hex();
         run(ExitCode.USAGE, "retire", "first", "--authority", lost, "--root-key", rootKey);
-        refused("only this authority has granted cloud1 anything");
+        assertRejected("only this authority has granted cloud1 anything");
         assertThat(view("first").isRevoked(authority.recordKey())).isFalse();
     }
 
     /**
-     * Creates the configuration and the enrollment directory of a cloud node under the given root key.
+     * Creates the configuration and the enrollment directory of a cloud node under the given root
+     * key.
      */
-    private void place(String name, RecordKeys under) throws IOException {
-        var home = Files.createDirectory(folder.resolve(name));
-        var enrolment = Files.createDirectory(home.resolve("enrolment"));
-        Files.writeString(enrolment.resolve("root.pub"), under.recordKey().hex() + "\n");
-        AtomicFile.writeSecret(enrolment.resolve("record.key"), of("cloud1").toPem());
+    private void createCloudNode(String name, RecordKeys rootKeys) throws IOException {
+        var home = Files.createDirectory(directory.resolve(name));
+        var enrollment = Files.createDirectory(home.resolve("enrolment"));
+        Files.writeString(enrollment.resolve("root.pub"), rootKeys.recordKey().hex() + "\n");
+        AtomicFile.writeSecret(enrollment.resolve("record.key"), keysOf("cloud1").toPem());
         var trusted = new Authority(authority.recordKey(), new AuthorityConstraints.Everything());
         var all = new ArrayList<>(published);
         all.removeIf(record -> !record.scope().equals(scope("cloud1")));
-        all.add(new OfflineRoot(signer(under), CLUSTER).trust(1, List.of(trusted)));
-        RecordBundleFile.write(enrolment.resolve("records"), all);
+        all.add(new OfflineRoot(signer(rootKeys), CLUSTER).trust(1, List.of(trusted)));
+        RecordBundleFile.write(enrollment.resolve("records"), all);
         Files.writeString(
                 home.resolve("node.conf"),
                 """
@@ -244,44 +245,47 @@ class AuthorityCommandTest {
     }
 
     private void store(String name, Collection<SignedRecord> records) throws IOException {
-        var data = Files.createDirectory(folder.resolve(name));
+        var data = Files.createDirectory(directory.resolve(name));
         try (var file = RecordFile.open(data.resolve("records"), RANDOM, new RecordVerifier())) {
             file.append(records);
         }
     }
 
-    private void rebuild(String place, String from) {
-        run(ExitCode.DONE, "rebuild", place, "--from", folder.resolve(from));
+    private void rebuild(String node, String from) {
+        run(ExitCode.DONE, "rebuild", node, "--from", directory.resolve(from));
     }
 
-    private void run(ExitCode code, String command, String place, Object... more) {
-        said.getBuffer().setLength(0);
+    private void run(ExitCode code, String command, String node, Object... more) {
+        output.getBuffer().setLength(0);
         var args = new ArrayList<>(List.of("authority", command));
-        args.addAll(List.of("--config", folder.resolve(place).resolve("node.conf").toString()));
+        args.addAll(List.of("--config", directory.resolve(node).resolve("node.conf").toString()));
         for (var each : more) {
             args.add(each.toString());
         }
-        int given =
+        int exitCode =
                 Selvedge.commandLine()
-                        .setOut(new PrintWriter(said, true))
-                        .setErr(new PrintWriter(said, true))
+                        .setOut(new PrintWriter(output, true))
+                        .setErr(new PrintWriter(output, true))
                         .execute(args.toArray(String[]::new));
-        assertThat(given).as("%s: %s", args, said).isEqualTo(code.code());
+        assertThat(exitCode).as("%s: %s", args, output).isEqualTo(code.code());
     }
 
-    private void refused(String why) {
-        assertThat(said.toString()).startsWith("selvedge: ").contains(why).hasLineCount(1);
+    private void assertRejected(String expectedMessage) {
+        assertThat(output.toString())
+                .startsWith("selvedge: ")
+                .contains(expectedMessage)
+                .hasLineCount(1);
     }
 
-    private View view(String place) throws IOException {
-        var records = RecordBundleFile.read(folder.resolve(place).resolve("enrolment/records"));
+    private View view(String node) throws IOException {
+        var records = RecordBundleFile.read(directory.resolve(node).resolve("enrolment/records"));
         return View.of(
-                records.stream().flatMap(record -> record.statement().stream()).toList(),
+                records.stream().flatMap(record -> record.decode().stream()).toList(),
                 root.recordKey());
     }
 
     private List<SignedRecord> records() {
-        var wanted = new TreeMap<String, NodeIntent>();
+        var desiredNodes = new TreeMap<String, NodeIntent>();
         var keys = new TreeMap<String, NodeKeys>();
         int number = 0;
         for (var name : nodes.keySet()) {
@@ -289,7 +293,7 @@ class AuthorityCommandTest {
                     name.equals("cloud1")
                             ? List.of(Role.CLOUD, Role.CONNECTOR)
                             : List.of(Role.EDGE);
-            wanted.put(
+            desiredNodes.put(
                     name,
                     new NodeIntent(
                             name,
@@ -301,16 +305,16 @@ class AuthorityCommandTest {
                             cidrs("10.244.%d.0/24".formatted(number++)),
                             List.of()));
             var ike = IkeKeys.generate(RANDOM).ikeKey();
-            keys.put(name, new NodeKeys(of(name).recordKey(), ike));
+            keys.put(name, new NodeKeys(keysOf(name).recordKey(), ike));
         }
         var connectors = new TreeMap<String, List<IpAddress>>();
         connectors.put("cloud1", List.of(IpAddress.parse("192.0.2.1")));
         var fabric =
                 new FabricIntent(
                         CLUSTER, cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
-        var router = new IntentRouter(new Intent(fabric, wanted, new TreeMap<>()), keys);
+        var router = new IntentRouter(new Intent(fabric, desiredNodes, new TreeMap<>()), keys);
         var host = new MemoryAuthority(CLUSTER, signer(authority), RANDOM);
-        router.intend(NodeDirectory.UNBORN, cidrs(), Bytes.of(new byte[32]))
+        router.fabricCommands(NodeDirectory.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);
         host.settle();
@@ -328,7 +332,7 @@ class AuthorityCommandTest {
         };
     }
 
-    private RecordKeys of(String name) {
+    private RecordKeys keysOf(String name) {
         return Objects.requireNonNull(nodes.get(name));
     }
 

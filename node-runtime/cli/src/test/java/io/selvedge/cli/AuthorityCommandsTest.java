@@ -9,7 +9,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveStatus;
-import io.selvedge.api.Story;
+import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonView;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -29,12 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the commands that query the authority through the socket of a cloud node.
- */
+/** Tests the commands that query the authority through the socket of a cloud node. */
 class AuthorityCommandsTest {
-    @TempDir private Path folder;
-    private final Story story = new Story();
+    @TempDir private Path directory;
+    private final SampleAuditHistory history = new SampleAuditHistory();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private LineServer socket;
@@ -43,17 +41,17 @@ class AuthorityCommandsTest {
     void open() throws IOException {
         open(
                 new AuditApi(
-                        story.trail(),
-                        InstantSource.fixed(Story.END),
-                        Story::present,
-                        Story::inquired));
+                        history.trail(),
+                        InstantSource.fixed(SampleAuditHistory.END),
+                        SampleAuditHistory::liveStatus,
+                        SampleAuditHistory::diagnosticsReply));
     }
 
     private void open(AuditApi api) throws IOException {
         socket =
                 LineServer.open(
-                        folder.resolve("node.sock"),
-                        LineServer.Answers.of(line -> answer(api, line)));
+                        directory.resolve("node.sock"),
+                        LineServer.Handler.of(line -> answer(api, line)));
     }
 
     @AfterEach
@@ -62,7 +60,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void historyIsATableOfWhatHappenedAndWhy() {
+    void historyPrintsTableOfEventsAndCauses() {
         assertThat(run("history", "edge1", "edge2")).isZero();
         assertThat(out.toString().lines().toList())
                 .hasSize(3)
@@ -76,8 +74,8 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void historyIsBoundedByTimesAndAsJson() throws IOException {
-        var since = Story.START.plusSeconds(90).toString();
+    void historyFiltersByTimeAndPrintsJson() throws IOException {
+        var since = SampleAuditHistory.START.plusSeconds(90).toString();
         assertThat(run("history", "edge1|edge2", "--since", since, "-o", "json")).isZero();
         assertThat(JSON.std.mapFrom(out.toString()).get("entries"))
                 .asInstanceOf(org.assertj.core.api.InstanceOfAssertFactories.LIST)
@@ -85,7 +83,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void aNameThatNobodyHasSuggestsNearOnes() {
+    void historySuggestsSimilarNamesForUnknownName() {
         assertThat(run("history", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
         assertThat(err.toString())
                 .isEqualTo("selvedge: nothing is called 'egde1'; did you mean edge1?\n");
@@ -97,8 +95,9 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void statusAndTopologyAreThoseOfTheMoment() {
-        assertThat(run("status", "--at", Story.START.plusSeconds(90).toString())).isZero();
+    void statusAndTopologyShowStateAtRequestedTime() {
+        assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
+                .isZero();
         assertThat(out.toString())
                 .contains("as of ", "edge1", "plant-a", "planned")
                 .doesNotContain("established");
@@ -108,13 +107,13 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void statusBeginsWithWhatIsWrongInTheManifests() {
+    void statusListsManifestErrorsFirst() {
         assertThat(run("status")).isZero();
         assertThat(out.toString()).contains("\n! a.yaml:1:1: is wrong; fix it\nNODE");
     }
 
     @Test
-    void statusShowsWhetherPacketsPassNow() {
+    void statusShowsHealthOnlyForCurrentTime() {
         assertThat(run("status")).isZero();
         assertThat(out.toString())
                 .containsPattern("NODE +HEALTH ")
@@ -123,25 +122,24 @@ class AuthorityCommandsTest {
                 .contains(
                         "! not every node says that all its tunnels carry; see why: selvedge doctor ");
         out.getBuffer().setLength(0);
-        assertThat(run("status", "--at", Story.START.plusSeconds(90).toString())).isZero();
+        assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
+                .isZero();
         assertThat(out.toString())
                 .as("past health is not recorded, so its columns are omitted")
                 .contains("NODE ")
                 .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
     }
 
-    /**
-     * After a restore, an empty table would wrongly suggest that all data is lost.
-     */
+    /** After a restore, an empty table would wrongly suggest that all data is lost. */
     @Test
-    void whatHasYetToBeReadIsNoEmptyFabric() throws IOException {
+    void failsInsteadOfShowingEmptyFabricWhileHistoryLoads() throws IOException {
         socket.close();
         var api =
                 new AuditApi(
                         new MemoryAuditTrail(),
-                        InstantSource.fixed(Story.END),
+                        InstantSource.fixed(SampleAuditHistory.END),
                         () -> new LiveStatus(Map.of(), List.of(), null),
-                        Story::inquired);
+                        SampleAuditHistory::diagnosticsReply);
         open(api);
         for (var command : List.of("status", "topology")) {
             err.getBuffer().setLength(0);
@@ -151,31 +149,32 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void statusTellsWhenNodesWereLastSeen() {
+    void statusShowsWhenNodesWereLastSeen() {
         assertThat(run("status")).isZero();
         assertThat(out.toString())
                 .contains("LAST SEEN")
-                .containsPattern("edge1 .*" + JsonView.time(Story.END.minusSeconds(60)));
+                .containsPattern(
+                        "edge1 .*" + JsonView.time(SampleAuditHistory.END.minusSeconds(60)));
     }
 
     @Test
-    void aTimeThatIsNoneIsSaidInOneLine() {
+    void rejectsInvalidTimeWithOneLineError() {
         assertThat(run("status", "--at", "soon")).isEqualTo(ExitCode.USAGE.code());
         assertThat(err.toString()).contains("'soon' is no time").hasLineCount(1);
     }
 
     @Test
-    void aNodeThatDoesNotAnswerIsSaid() {
-        assertThat(execute("status", "--socket", folder.resolve("none").toString()))
+    void reportsUnreachableNode() {
+        assertThat(execute("status", "--socket", directory.resolve("none").toString()))
                 .isEqualTo(ExitCode.UNREACHABLE.code());
         assertThat(err.toString()).contains("is the node running").hasLineCount(1);
     }
 
     @Test
-    void followingGoesOn() throws InterruptedException {
+    void historyFollowPrintsNewEvents() throws InterruptedException {
         var following = Thread.ofVirtual().start(() -> run("history", "edge1", "edge2", "-f"));
         await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("established"));
-        story.lose();
+        history.loseTunnel();
         await().atMost(Duration.ofSeconds(20)).until(() -> out.toString().contains("lost"));
         following.interrupt();
         following.join();
@@ -183,7 +182,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void whyNotNamesTheFirstBrokenLinkAndTheFix() {
+    void whyNotShowsFirstBrokenLinkAndFix() {
         assertThat(run("why-not", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(
@@ -194,11 +193,9 @@ class AuthorityCommandsTest {
                         """);
     }
 
-    /**
-     * A script would interpret exit code 0 as a verified path.
-     */
+    /** A script would interpret exit code 0 as a verified path. */
     @Test
-    void whereAnEndIsSilentNobodySaysThatAllIsWell() {
+    void exitsAsUnreachableWhenOneEndIsUnresponsive() {
         for (var command : List.of("why-not", "explain")) {
             assertThat(run(command, "edge1", "edge3"))
                     .as(command)
@@ -208,7 +205,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void explainShowsAllLinksOfBothWays() {
+    void explainShowsAllLinksInBothDirections() {
         assertThat(run("explain", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .containsPattern("edge1 to edge2\nLINK +STATE +WHY +RECORDS\npath +broken +none")
@@ -218,7 +215,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void doctorListsWhatIsWrong() {
+    void doctorListsProblems() {
         assertThat(run("doctor")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(
@@ -236,7 +233,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void convergenceTellsHowLongChangesTakeAndWhoIsBehind() {
+    void convergenceShowsLatencyAndOutdatedNodes() {
         assertThat(run("convergence")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(
@@ -250,11 +247,12 @@ class AuthorityCommandsTest {
 
                         change 5e1f0c3a9b7d2e46 of %s: 1 of 2 nodes carry it
                         """
-                                .formatted(JsonView.time(Story.START.plusSeconds(60))));
+                                .formatted(
+                                        JsonView.time(SampleAuditHistory.START.plusSeconds(60))));
     }
 
     @Test
-    void convergenceOfAChangeListsAllNodesThatItConcerned() {
+    void convergenceOfChangeListsAllAffectedNodes() {
         assertThat(run("convergence", "5e1f")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .containsPattern("TO KERNEL +UNTIL CARRIES +SINCE +WHY")
@@ -263,7 +261,7 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void pingTellsWhatWasAnswered() {
+    void pingShowsReplyCountAndRoundTripTimes() {
         assertThat(run("ping", "edge1", "edge2", "-c", "3")).isZero();
         assertThat(out.toString())
                 .isEqualTo(
@@ -274,7 +272,7 @@ class AuthorityCommandsTest {
     private static String answer(AuditApi api, String line) {
         return line.startsWith("GET ")
                 ? api.line(line)
-                : Story.inquired(
+                : SampleAuditHistory.diagnosticsReply(
                         Objects.requireNonNull(
                                 DiagnosticsRequest.parse(List.of(line.strip().split(" ", -1)))));
     }
@@ -282,7 +280,7 @@ class AuthorityCommandsTest {
     private int run(String... args) {
         var all = new ArrayList<>(List.of(args));
         all.add("--socket");
-        all.add(folder.resolve("node.sock").toString());
+        all.add(directory.resolve("node.sock").toString());
         return execute(all.toArray(String[]::new));
     }
 

@@ -5,12 +5,12 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.Enrolment.Result.Enrolled;
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.enrollment.AuthorityFolder;
+import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.store.RecordFile;
 import io.selvedge.node.testing.JsonSchemas;
@@ -38,17 +38,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests inviting, joining and revoking a node through the CLI, with a background thread that acts as the running authority.
+ * Tests inviting, joining and revoking a node through the CLI, with a background thread that acts
+ * as the running authority.
  */
 class InviteCommandTest {
     private static final Pattern TOKEN = Pattern.compile("selvedge-join-[-\\w]+");
 
     @TempDir Path temp;
-    private final CountDownLatch decided = new CountDownLatch(1);
+    private final CountDownLatch firstPublished = new CountDownLatch(1);
     private @Nullable Thread authority;
 
     @BeforeEach
-    void makeAFabric() throws IOException, InterruptedException {
+    void createFabric() throws IOException, InterruptedException {
         Files.createDirectory(temp.resolve("intent"));
         for (var name : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
             Files.copy(
@@ -56,7 +57,9 @@ class InviteCommandTest {
                     temp.resolve("intent").resolve(name));
         }
         run(ExitCode.DONE, "enroll root --to %s/root");
-        run(ExitCode.DONE, "enroll authority --fabric beijing --root %1$s/root --to %1$s/authority");
+        run(
+                ExitCode.DONE,
+                "enroll authority --fabric beijing --root %1$s/root --to %1$s/authority");
         run(
                 ExitCode.DONE,
                 "enroll node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s");
@@ -71,31 +74,31 @@ class InviteCommandTest {
                 }
                 """
                         .formatted(temp));
-        authority = Thread.ofVirtual().start(this::decide);
-        decided.await();
+        authority = Thread.ofVirtual().start(this::runAuthority);
+        firstPublished.await();
     }
 
     @AfterEach
-    void endTheAuthority() throws InterruptedException {
+    void stopAuthority() throws InterruptedException {
         var running = Objects.requireNonNull(authority);
         running.interrupt();
         running.join();
     }
 
     @Test
-    void aNodeIsInvitedJoinsAndIsRevoked() throws Exception {
+    void invitesJoinsAndRevokesNode() throws Exception {
         assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
                 .containsPattern("cloud1 +granted")
                 .containsPattern("edge1 +wanted");
-        var said = new StringWriter();
+        var output = new StringWriter();
         int port = freePort();
         var line =
                 "invite edge1 --address 127.0.0.1 --port %d --config %s/node.conf"
                         .formatted(port, temp);
         // Avoid the common pool, because the authority's entities run there.
-        var invite = new FutureTask<>(() -> execute(said, line));
+        var invite = new FutureTask<>(() -> execute(output, line));
         Thread.ofVirtual().start(invite);
-        var token = token(said, invite);
+        var token = token(output, invite);
         assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
                 .containsPattern("edge1 +invited");
 
@@ -104,7 +107,7 @@ class InviteCommandTest {
 
         assertThat(invite.get()).isZero();
         var key = Identity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);
-        assertThat(said.toString()).contains("edge1 joined, with the key " + key);
+        assertThat(output.toString()).contains("edge1 joined, with the key " + key);
         var nodes = run(ExitCode.DONE, "nodes -o json --config %s/node.conf");
         assertThat(JsonSchemas.violations("nodes.schema.json", nodes)).isEmpty();
         assertThat(nodes).contains("\"recordKey\" : \"" + key);
@@ -119,7 +122,7 @@ class InviteCommandTest {
     }
 
     @Test
-    void saysWhatElseToDo() throws IOException {
+    void errorsSuggestNextStep() throws IOException {
         assertThat(run(ExitCode.USAGE, "revoke cloud1 --config %s/node.conf"))
                 .contains("first restore a backup of the authority");
         assertThat(run(ExitCode.NOT_FOUND, "revoke edge77 --config %s/node.conf"))
@@ -135,29 +138,29 @@ class InviteCommandTest {
     /**
      * Acts as the cloud node: publishes records whenever the registrations change, and stores them.
      */
-    private void decide() {
-        var folder = new AuthorityFolder(temp.resolve("authority"));
-        var folders =
-                new AuthorityFolders(
-                        temp.resolve("intent"), folder.registrations(), folder.folder());
-        var journal = JournalSettings.parse("h2", "", folder.folder());
-        RegistrationsFolder.Reading before = null;
-        try (var held =
+    private void runAuthority() {
+        var directory = new AuthorityDirectory(temp.resolve("authority"));
+        var directories =
+                new AuthorityDirectories(
+                        temp.resolve("intent"), directory.registrations(), directory.path());
+        var journal = JournalSettings.parse("h2", "", directory.path());
+        RegistrationStore.Snapshot before = null;
+        try (var store =
                 RecordFile.open(
                         temp.resolve("data/records"), new SecureRandom(), new RecordVerifier())) {
-            held.append(Identity.load(temp.resolve("cloud1")).records());
+            store.append(Identity.load(temp.resolve("cloud1")).records());
             while (true) {
-                var now = new RegistrationsFolder(folder.registrations()).read();
+                var now = new RegistrationStore(directory.registrations()).read();
                 if (!now.equals(before)
-                        && Enrolment.run(folders, journal, new TreeSet<>())
+                        && Enrollment.run(directories, journal, new TreeSet<>())
                                 instanceof Enrolled enrolled) {
-                    held.append(enrolled.published());
+                    store.append(enrolled.published());
                     before = now;
-                    decided.countDown();
+                    firstPublished.countDown();
                 }
                 Thread.sleep(Duration.ofMillis(50));
             }
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } catch (IOException failed) {
             if (!Thread.currentThread().isInterrupted()) {
@@ -166,16 +169,16 @@ class InviteCommandTest {
         }
     }
 
-    private static String token(StringWriter said, Future<Integer> invite)
+    private static String token(StringWriter output, Future<Integer> invite)
             throws InterruptedException {
         while (!invite.isDone()) {
-            var found = TOKEN.matcher(said.toString());
-            if (found.find() && said.toString().endsWith("\n\n")) {
+            var found = TOKEN.matcher(output.toString());
+            if (found.find() && output.toString().endsWith("\n\n")) {
                 return found.group();
             }
             Thread.sleep(Duration.ofMillis(20));
         }
-        throw new AssertionError(said.toString());
+        throw new AssertionError(output.toString());
     }
 
     private static int freePort() throws IOException {
@@ -185,16 +188,16 @@ class InviteCommandTest {
     }
 
     private String run(ExitCode expected, String line) {
-        var said = new StringWriter();
-        assertThat(execute(said, line.formatted(temp)))
-                .as("%s: %s", line, said)
+        var output = new StringWriter();
+        assertThat(execute(output, line.formatted(temp)))
+                .as("%s: %s", line, output)
                 .isEqualTo(expected.code());
-        return said.toString();
+        return output.toString();
     }
 
-    private static int execute(StringWriter said, String line) {
+    private static int execute(StringWriter output, String line) {
         var arguments = line.split(" ");
-        var out = new PrintWriter(said);
+        var out = new PrintWriter(output);
         return Selvedge.commandLine(arguments).setOut(out).setErr(out).execute(arguments);
     }
 }

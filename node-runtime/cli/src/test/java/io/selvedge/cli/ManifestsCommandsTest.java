@@ -5,11 +5,11 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.apply.DemoPlace;
+import io.selvedge.apply.DemoCloudNode;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.node.testing.JsonSchemas;
@@ -30,20 +30,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the manifest commands on the demo's manifests, with a fake cloud node that reports every change as applied immediately.
+ * Tests the manifest commands on the demo's manifests, with a fake cloud node that reports every
+ * change as applied immediately.
  */
 class ManifestsCommandsTest {
     @TempDir private static Path home;
-    private static DemoPlace demo;
+    private static DemoCloudNode demo;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private LineServer socket;
 
     @BeforeAll
-    static void enrol() throws IOException {
-        demo = DemoPlace.make(home);
+    static void enroll() throws IOException {
+        demo = DemoCloudNode.create(home);
     }
 
     @BeforeEach
@@ -51,7 +52,7 @@ class ManifestsCommandsTest {
         demo.reset();
         socket =
                 LineServer.open(
-                        demo.socket(), LineServer.Answers.of(ManifestsCommandsTest::answer));
+                        demo.socket(), LineServer.Handler.of(ManifestsCommandsTest::answer));
     }
 
     @AfterEach
@@ -60,25 +61,26 @@ class ManifestsCommandsTest {
     }
 
     @Test
-    void diffTellsWhatWouldComeAndGo() throws IOException {
-        assertThat(run("diff", without4().toString())).isZero();
+    void diffShowsAddedAndRemovedResources() throws IOException {
+        assertThat(run("diff", communitiesWithoutEdge4().toString())).isZero();
         assertThat(out.toString())
                 .containsPattern("- +tunnel +edge1 +edge4 +community line-1")
                 .containsPattern("~ +tunnel +edge2 +edge4 +control backbone")
                 .containsPattern("- +filter +edge1 10.244.1.0/24 +edge4 10.244.4.0/24 +community")
                 .containsPattern("(?m)^tunnels -1 ~1, filter pairs -2$");
 
-        assertThat(run("diff", without4().toString(), "-o", "json")).isZero();
+        assertThat(run("diff", communitiesWithoutEdge4().toString(), "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
         assertThat(run("diff", "--delete", "community/line-2")).isZero();
         assertThat(out.toString()).containsPattern("- +filter +edge3 10.244.3.0/24 +edge4");
         assertThat(demo.manifests().resolve("communities.yaml"))
-                .hasContent(DemoPlace.text("communities.yaml"));
+                .hasContent(DemoCloudNode.text("communities.yaml"));
     }
 
     @Test
-    void planTellsWhatMachinesWouldDoAndWhy() throws IOException {
-        assertThat(run("plan", "edge1", "--what-if", without4().toString())).isZero();
+    void planShowsHostChangesAndCauses() throws IOException {
+        assertThat(run("plan", "edge1", "--what-if", communitiesWithoutEdge4().toString()))
+                .isZero();
         assertThat(out.toString())
                 .startsWith("edge1\n")
                 .containsPattern(
@@ -86,15 +88,16 @@ class ManifestsCommandsTest {
                 .containsPattern("- +route +path 10.244.4.0/24 dev ipsec1")
                 .doesNotContain("\nedge2");
 
-        assertThat(run("plan", "--what-if", without4().toString(), "-o", "json")).isZero();
+        assertThat(run("plan", "--what-if", communitiesWithoutEdge4().toString(), "-o", "json"))
+                .isZero();
         assertThat(JsonSchemas.violations("plan.schema.json", out.toString())).isEmpty();
-        assertThat(run("plan", "edge9", "--what-if", without4().toString()))
+        assertThat(run("plan", "edge9", "--what-if", communitiesWithoutEdge4().toString()))
                 .isEqualTo(ExitCode.NOT_FOUND.code());
     }
 
     @Test
     void applyAndDeleteWaitForTheNodes() throws IOException {
-        assertThat(run("apply", "-f", without4().toString())).as("%s", err).isZero();
+        assertThat(run("apply", "-f", communitiesWithoutEdge4().toString())).as("%s", err).isZero();
         assertThat(out.toString())
                 .startsWith("tunnels -1 ~1, filter pairs -2; all 4 nodes concerned carry it\n")
                 .containsPattern(": selvedge convergence [0-9a-f]+ --config " + demo.config())
@@ -110,9 +113,9 @@ class ManifestsCommandsTest {
     }
 
     @Test
-    void whatWasGottenAndEditedIsReplacedWhereItStands() throws IOException {
+    void applyReplacesEditedObjectInItsOriginalFile() throws IOException {
         assertThat(run("get", "community", "line-1", "-o", "yaml")).isZero();
-        var file = folder.resolve("mine.yaml");
+        var file = directory.resolve("mine.yaml");
         Files.writeString(file, out.toString().replace("- beijing.edge4\n", ""));
 
         assertThat(run("diff", file.toString())).as("%s", err).isZero();
@@ -121,7 +124,7 @@ class ManifestsCommandsTest {
         assertThat(out.toString())
                 .contains("  - in communities.yaml: Community line-1 is replaced\n");
 
-        var communities = DemoPlace.text("communities.yaml");
+        var communities = DemoCloudNode.text("communities.yaml");
         assertThat(demo.manifests().resolve("mine.yaml")).doesNotExist();
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .startsWith("# Who may talk to whom")
@@ -131,9 +134,9 @@ class ManifestsCommandsTest {
     }
 
     @Test
-    void whatIsRefusedIsNotLeftBehind() throws IOException {
-        var file = folder.resolve("bad.yaml");
-        Files.writeString(file, DemoPlace.text("communities.yaml").replace("line-", ""));
+    void applyLeavesNoFileWhenManifestIsRejected() throws IOException {
+        var file = directory.resolve("bad.yaml");
+        Files.writeString(file, DemoCloudNode.text("communities.yaml").replace("line-", ""));
 
         assertThat(run("apply", "-f", file.toString())).isEqualTo(ExitCode.REFUSED.code());
         assertThat(err.toString())
@@ -142,7 +145,7 @@ class ManifestsCommandsTest {
     }
 
     @Test
-    void getTellsWhatCountsAndGivesItBack() throws IOException {
+    void getShowsObjectStatusAndExportsValidYaml() throws IOException {
         var nodes = demo.manifests().resolve("nodes.yaml");
         Files.writeString(nodes, Files.readString(nodes).replace("10.244.3.0/24", "10.244.3.0/33"));
 
@@ -157,16 +160,16 @@ class ManifestsCommandsTest {
         assertThat(run("get", "node", "edge9")).isEqualTo(ExitCode.NOT_FOUND.code());
 
         assertThat(run("get", "-o", "yaml")).isZero();
-        var all = folder.resolve("all.yaml");
+        var all = directory.resolve("all.yaml");
         Files.writeString(all, out.toString());
         assertThat(execute("validate", all.toString())).isZero();
         assertThat(out.toString()).contains("is a fabric, and good");
     }
 
     @Test
-    void validateTellsFileLineFieldAndFix() throws IOException {
-        var file = folder.resolve("communities.yaml");
-        Files.writeString(file, DemoPlace.text("communities.yaml").replace("edge3", "edge7"));
+    void validateReportsFileLineFieldAndFix() throws IOException {
+        var file = directory.resolve("communities.yaml");
+        Files.writeString(file, DemoCloudNode.text("communities.yaml").replace("edge3", "edge7"));
 
         assertThat(execute("validate", file.toString())).isZero();
         assertThat(run("validate")).isZero();
@@ -182,21 +185,21 @@ class ManifestsCommandsTest {
     /**
      * Writes a copy of the demo's Communities in which edge4 is removed from the first Community.
      */
-    private Path without4() throws IOException {
-        var file = folder.resolve("communities.yaml");
+    private Path communitiesWithoutEdge4() throws IOException {
+        var file = directory.resolve("communities.yaml");
         return Files.writeString(
                 file,
-                DemoPlace.text("communities.yaml").replace(", beijing.edge4]\n---", "]\n---"));
+                DemoCloudNode.text("communities.yaml").replace(", beijing.edge4]\n---", "]\n---"));
     }
 
     private static String answer(String line) {
         var body =
                 line.startsWith("GET /v1/status")
-                        ? Map.of("declared", wanted(), "problems", List.of())
+                        ? Map.of("declared", desiredHash(), "problems", List.of())
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")
-                                        .map(ManifestsCommandsTest::well)
+                                        .map(ManifestsCommandsTest::healthyNode)
                                         .toList());
         try {
             return JSON.std.asString(Map.of("status", 200, "body", body));
@@ -205,14 +208,15 @@ class ManifestsCommandsTest {
         }
     }
 
-    private static Map<String, Object> well(String node) {
+    private static Map<String, Object> healthyNode(String node) {
         return Map.of("node", node, "current", true, "health", "healthy");
     }
 
-    private static String wanted() {
-        var declared = (Declared.Whole) new FolderIntent(demo.manifests()).declared();
-        var lastGood = demo.folder().resolve("authority/last-good-manifests");
-        var reading = new EffectiveIntent(lastGood, _ -> List.of()).look("", declared);
+    private static String desiredHash() {
+        var declared =
+                (DeclaredObjects.Snapshot) new ManifestDirectory(demo.manifests()).declared();
+        var lastGood = demo.directory().resolve("authority/last-good-manifests");
+        var reading = new EffectiveIntent(lastGood, _ -> List.of()).preview("", declared);
         return IntentHash.of(((IntentResult.Loaded) reading).good());
     }
 

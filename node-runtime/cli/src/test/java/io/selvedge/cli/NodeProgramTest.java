@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.apply.DemoPlace;
+import io.selvedge.apply.DemoCloudNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -21,22 +21,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that systemd and the launcher script start a node with the same class path and JVM options.
+ * Checks that systemd and the launcher script start a node with the same class path and JVM
+ * options.
  */
 class NodeProgramTest {
     private static final String DIST = "selvedge.dist";
 
     @TempDir private static Path home;
-    private static DemoPlace demo;
+    private static DemoCloudNode demo;
     private static Path dist;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
     @BeforeAll
     static void build() throws IOException {
-        demo = DemoPlace.make(home.resolve("machine"));
+        demo = DemoCloudNode.create(home.resolve("machine"));
         dist = Files.createDirectory(home.resolve("dist"));
         for (var file : List.of("cloud.jar", "node.jvmoptions", "cloud.jvmoptions")) {
             Files.createFile(dist.resolve(file));
@@ -49,53 +50,51 @@ class NodeProgramTest {
     }
 
     @AfterAll
-    static void forget() {
+    static void clearDistProperty() {
         System.clearProperty(DIST);
     }
 
     @Test
-    void anInstalledCloudNodeHasTheAuthority() throws IOException {
-        assertThat(installed(demo.config()))
-                .isEqualTo(printed(demo.config()))
+    void installedCloudNodeUsesCloudJarAndOptions() throws IOException {
+        assertThat(installedCommand(demo.config()))
+                .isEqualTo(printedCommand(demo.config()))
                 .contains("-cp %1$s/edge.jar:%1$s/cloud.jar ".formatted(dist))
                 .contains(" @%s/cloud.jvmoptions ".formatted(dist));
     }
 
     @Test
-    void anInstalledEdgeHasNone() throws IOException {
-        var config = demo.folder().resolve("edge1.conf");
+    void installedEdgeUsesOnlyEdgeJar() throws IOException {
+        var config = demo.directory().resolve("edge1.conf");
         Files.writeString(config, Files.readString(demo.config()).replace("cloud1", "edge1"));
-        assertThat(installed(config))
-                .isEqualTo(printed(config))
+        assertThat(installedCommand(config))
+                .isEqualTo(printedCommand(config))
                 .contains("-cp %s/edge.jar io.selvedge.AnyMain node ".formatted(dist))
                 .doesNotContain("cloud");
     }
 
     @Test
-    void nothingIsInstalledThatWouldNotStart() throws IOException {
+    void installsNothingWhenJarIsMissing() throws IOException {
         var jar = dist.resolve("cloud.jar");
         Files.delete(jar);
         try {
             assertThat(install(demo.config())).isEqualTo(1);
             assertThat(err.toString()).contains(jar + " is missing");
-            assertThat(folder.resolve("etc")).doesNotExist();
+            assertThat(directory.resolve("etc")).doesNotExist();
         } finally {
             Files.createFile(jar);
         }
     }
 
-    /**
-     * Runs the launcher in a checkout in which a shell script replaces the {@code java} binary.
-     */
+    /** Runs the launcher in a checkout in which a shell script replaces the {@code java} binary. */
     @Test
-    void theLauncherStartsWhatIsPrinted() throws IOException, InterruptedException {
-        var launcher = folder.resolve("selvedge");
+    void launcherRunsThePrintedCommand() throws IOException, InterruptedException {
+        var launcher = directory.resolve("selvedge");
         Files.copy(Path.of("../../selvedge"), launcher);
-        Files.createDirectories(folder.resolve("target/dist"));
-        Files.createFile(folder.resolve("target/dist/stamp"));
-        Files.createDirectories(folder.resolve("jdk/lib/server"));
-        Files.createFile(folder.resolve("jdk/lib/server/libjvm.so"));
-        Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
+        Files.createDirectories(directory.resolve("target/dist"));
+        Files.createFile(directory.resolve("target/dist/stamp"));
+        Files.createDirectories(directory.resolve("jdk/lib/server"));
+        Files.createFile(directory.resolve("jdk/lib/server/libjvm.so"));
+        Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
         script("jdk/bin/javac", "");
         script("jdk/bin/java", "case \"$*\" in *--print) printf 'echo\\nas\\nprinted\\n';; esac");
         script("bin/dpkg-query", "echo installed");
@@ -103,28 +102,26 @@ class NodeProgramTest {
         var builder =
                 new ProcessBuilder(
                         "bash", launcher.toString(), "node", "--config", "/etc/selvedge/node.conf");
-        builder.environment().put("JAVA_HOME", folder.resolve("jdk").toString());
+        builder.environment().put("JAVA_HOME", directory.resolve("jdk").toString());
         builder.environment()
-                .merge("PATH", folder.resolve("bin") + ":", (path, ours) -> ours + path);
-        var process = builder.redirectError(folder.resolve("err").toFile()).start();
-        var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(Files.readString(folder.resolve("err"))).isZero();
-        assertThat(said).isEqualTo("as printed\n");
+                .merge("PATH", directory.resolve("bin") + ":", (path, prefix) -> prefix + path);
+        var process = builder.redirectError(directory.resolve("err").toFile()).start();
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(Files.readString(directory.resolve("err"))).isZero();
+        assertThat(output).isEqualTo("as printed\n");
     }
 
-    private void script(String name, String does) throws IOException {
-        var file = folder.resolve(name);
+    private void script(String name, String body) throws IOException {
+        var file = directory.resolve(name);
         Files.createDirectories(file.getParent());
-        Files.writeString(file, "#!/bin/sh\n" + does + "\n");
+        Files.writeString(file, "#!/bin/sh\n" + body + "\n");
         assertThat(file.toFile().setExecutable(true)).isTrue();
     }
 
-    /**
-     * Installs the node and returns the {@code ExecStart} command of its systemd unit.
-     */
-    private String installed(Path config) throws IOException {
+    /** Installs the node and returns the {@code ExecStart} command of its systemd unit. */
+    private String installedCommand(Path config) throws IOException {
         assertThat(install(config)).as("%s", err).isZero();
-        try (var unit = Files.lines(folder.resolve("etc/systemd/system/selvedge.service"))) {
+        try (var unit = Files.lines(directory.resolve("etc/systemd/system/selvedge.service"))) {
             return unit.filter(line -> line.startsWith("ExecStart="))
                     .map(line -> line.substring("ExecStart=".length()))
                     .findFirst()
@@ -133,16 +130,18 @@ class NodeProgramTest {
     }
 
     /**
-     * Installs the node under a temporary root, in which a symlink provides the demo's directory at its original path.
+     * Installs the node under a temporary root, in which a symlink provides the demo's directory at
+     * its original path.
      */
     private int install(Path config) throws IOException {
-        var machine = folder.resolve(Path.of("/").relativize(demo.folder()));
-        Files.createDirectories(machine.getParent());
-        Files.createSymbolicLink(machine, demo.folder());
-        return run("node", "install", "--config", config.toString(), "--root", folder.toString());
+        var link = directory.resolve(Path.of("/").relativize(demo.directory()));
+        Files.createDirectories(link.getParent());
+        Files.createSymbolicLink(link, demo.directory());
+        return run(
+                "node", "install", "--config", config.toString(), "--root", directory.toString());
     }
 
-    private String printed(Path config) {
+    private String printedCommand(Path config) {
         out.getBuffer().setLength(0);
         assertThat(run("node", "--config", config.toString(), "--print")).as("%s", err).isZero();
         return String.join(" ", out.toString().lines().toList());

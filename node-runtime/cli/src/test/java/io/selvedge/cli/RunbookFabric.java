@@ -4,17 +4,17 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntities;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -53,25 +53,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates record replication between the nodes of a fabric for the runbook tests.
- * <p>Each node starts from its real directories and stores its records on disk. Two nodes gossip if both of their plans contain the tunnel between them. The authority uses its real journal.
+ *
+ * <p>Each node starts from its real directories and stores its records on disk. Two nodes gossip if
+ * both of their plans contain the tunnel between them. The authority uses its real journal.
  */
 final class RunbookFabric implements AutoCloseable {
-    private static final Instant BEGIN = Instant.parse("2026-11-23T12:00:00Z");
+    private static final Instant START = Instant.parse("2026-11-23T12:00:00Z");
 
     /**
      * The simulated seconds (two ticks each) that gossip needs to deliver all records to all nodes.
      */
-    private static final int SETTLED = 40;
+    private static final int CONVERGENCE_SECONDS = 40;
 
-    private final SortedMap<String, Life> lives = new TreeMap<>();
+    private final SortedMap<String, RunningNode> runningNodes = new TreeMap<>();
     private final Set<String> cutOff = new TreeSet<>();
     private final Random random = new Random(1);
     private long ticks;
 
-    /**
-     * A running node and the tunnels of its host.
-     */
-    private static final class Life {
+    /** A running node and the tunnels of its host. */
+    private static final class RunningNode {
         final NodeSettings settings;
         final Identity identity;
         final RecordFile file;
@@ -79,14 +79,14 @@ final class RunbookFabric implements AutoCloseable {
         private @Nullable View planned;
         private Set<Subject> tunnels = Set.of();
 
-        Life(Path config, Random random) throws IOException {
+        RunningNode(Path config, Random random) throws IOException {
             settings = NodeSettings.load(config);
-            identity = Identity.load(settings.enrolment());
+            identity = Identity.load(settings.enrollment());
             var verifier = new RecordVerifier();
             file = RecordFile.open(settings.dataDir().resolve("records"), random, verifier);
             node =
                     new RecordReplica(
-                            new RecordReplica.Self(
+                            new RecordReplica.Identity(
                                     identity.subject(), identity.signer(), identity.root()),
                             new RecordSet(file.load().records()),
                             new Version(1, 0),
@@ -95,43 +95,45 @@ final class RunbookFabric implements AutoCloseable {
         }
 
         /**
-         * Returns the planned peers. If the view has no fabric settings, the existing tunnels remain.
+         * Returns the planned peers. If the view has no fabric settings, the existing tunnels
+         * remain.
          */
         Set<Subject> tunnels() {
             var view = node.view();
             if (!Objects.equals(view, planned) && view.settings() != null) {
                 planned = view;
-                var defaults = settings.defaults(identity.grant().roles());
+                var defaults = settings.hostConfig(identity.grant().roles());
                 tunnels = Planner.plan(identity.subject(), view, defaults).peers().keySet();
             }
             return tunnels;
         }
     }
 
-    private record Flight(Life from, IpAddress to, Bytes datagram) {}
+    private record Packet(RunningNode from, IpAddress to, Bytes datagram) {}
 
     void start(String name, Path config) throws IOException {
-        var life = new Life(config, random);
-        lives.put(name, life);
-        store(life, life.node.start(life.identity.records(), now(), random));
+        var running = new RunningNode(config, random);
+        runningNodes.put(name, running);
+        store(running, running.node.start(running.identity.records(), now(), random));
     }
 
     void stop(String name) throws IOException {
-        var life = lives.remove(name);
-        if (life != null) {
-            life.file.close();
+        var running = runningNodes.remove(name);
+        if (running != null) {
+            running.file.close();
         }
     }
 
     @Override
     public void close() throws IOException {
-        for (var name : List.copyOf(lives.keySet())) {
+        for (var name : List.copyOf(runningNodes.keySet())) {
             stop(name);
         }
     }
 
     /**
-     * Disconnects the given edges from all other nodes, and reconnects any that were disconnected before.
+     * Disconnects the given edges from all other nodes, and reconnects any that were disconnected
+     * before.
      */
     void cutOff(String... names) {
         cutOff.clear();
@@ -139,88 +141,94 @@ final class RunbookFabric implements AutoCloseable {
     }
 
     View view(String name) {
-        return life(name).node.view();
+        return running(name).node.view();
     }
 
     /**
-     * Applies the manifests of a cloud node as {@code IntentController} does, and then gossips the published records to all reachable nodes.
+     * Applies the manifests of a cloud node as {@code IntentController} does, and then gossips the
+     * published records to all reachable nodes.
      */
-    void govern(String name) throws Exception {
-        var life = life(name);
-        var settings = AuthoritySettings.of(life.settings);
-        var folders = Objects.requireNonNull(settings.folders());
+    void reconcileManifests(String name) throws Exception {
+        var running = running(name);
+        var settings = AuthoritySettings.of(running.settings);
+        var directories = Objects.requireNonNull(settings.directories());
         var signer = RecordKeyFile.read(settings.key());
-        assertThat(life.node.view().isAuthority(signer.key())).as("the authority key of %s is trusted", name).isTrue();
-        assertThat(life.node.view().isRevoked(signer.key())).as("the authority key of %s is revoked", name).isFalse();
-        var read = new FolderIntent(folders.intent()).read();
+        assertThat(running.node.view().isAuthority(signer.key()))
+                .as("the authority key of %s is trusted", name)
+                .isTrue();
+        assertThat(running.node.view().isRevoked(signer.key()))
+                .as("the authority key of %s is revoked", name)
+                .isFalse();
+        var read = new ManifestDirectory(directories.intent()).read();
         assertThat(read).isInstanceOf(IntentResult.Loaded.class);
         var intent = ((IntentResult.Loaded) read).intent();
-        var keys = new RegistrationsFolder(folders.registrations()).read().byNode();
+        var keys = new RegistrationStore(directories.registrations()).read().byNode();
         var cluster = intent.fabric().cluster();
-        var claim = new JournalModeCheck(cluster, name, new TreeSet<>(List.of(name)));
-        try (var journal = Journal.open(settings.journal(), claim);
-                var entities = new LocalEntities(journal, new EntityCores(cluster, signer))) {
-            var feed = new IntentReconciler(entities, cluster, random);
-            feed.find(life.node.records().recordsOf(signer.key()));
-            feed.fulfil(new IntentReconciler.Wish(intent, keys, new TreeSet<>()));
-            var published = new FabricInput.Published(feed.published());
-            store(life, life.node.on(published, now(), random));
+        var modeCheck = new JournalModeCheck(cluster, name, new TreeSet<>(List.of(name)));
+        try (var journal = Journal.open(settings.journal(), modeCheck);
+                var entities = new LocalEntities(journal, new EntityFactory(cluster, signer))) {
+            var reconciler = new IntentReconciler(entities, cluster, random);
+            reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
+            reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
+            var published = new FabricInput.Published(reconciler.published());
+            store(running, running.node.on(published, now(), random));
         }
         gossip();
     }
 
-    /**
-     * Runs gossip between all connected nodes for long enough to converge.
-     */
+    /** Runs gossip between all connected nodes for long enough to converge. */
     void gossip() throws IOException {
-        for (int tick = 0; tick < 2 * SETTLED; tick++) {
+        for (int tick = 0; tick < 2 * CONVERGENCE_SECONDS; tick++) {
             ticks++;
-            var underWay = new ArrayDeque<Flight>();
-            for (var life : lives.values()) {
-                underWay.addAll(on(life, new FabricInput.Reached(reached(life))));
-                underWay.addAll(on(life, new FabricInput.Tick()));
+            var inFlight = new ArrayDeque<Packet>();
+            for (var running : runningNodes.values()) {
+                inFlight.addAll(
+                        on(running, new FabricInput.ReachablePeersChanged(reached(running))));
+                inFlight.addAll(on(running, new FabricInput.Tick()));
             }
-            while (!underWay.isEmpty()) {
-                var flight = underWay.poll();
-                for (var to : lives.values()) {
-                    if (address(to).equals(flight.to())
-                            && reached(flight.from()).contains(to.identity.subject())) {
-                        var from = address(flight.from());
-                        underWay.addAll(on(to, new FabricInput.Datagram(from, flight.datagram())));
+            while (!inFlight.isEmpty()) {
+                var packet = inFlight.poll();
+                for (var to : runningNodes.values()) {
+                    if (address(to).equals(packet.to())
+                            && reached(packet.from()).contains(to.identity.subject())) {
+                        var from = address(packet.from());
+                        inFlight.addAll(on(to, new FabricInput.Datagram(from, packet.datagram())));
                     }
                 }
             }
         }
     }
 
-    private List<Flight> on(Life life, FabricInput input) throws IOException {
-        var effects = life.node.on(input, now(), random);
-        store(life, effects);
+    private List<Packet> on(RunningNode running, FabricInput input) throws IOException {
+        var effects = running.node.on(input, now(), random);
+        store(running, effects);
         return effects.stream()
                 .filter(FabricEffect.Send.class::isInstance)
                 .map(FabricEffect.Send.class::cast)
-                .map(send -> new Flight(life, send.to(), send.datagram()))
+                .map(send -> new Packet(running, send.to(), send.datagram()))
                 .toList();
     }
 
-    private static void store(Life life, Collection<FabricEffect> effects) throws IOException {
+    private static void store(RunningNode running, Collection<FabricEffect> effects)
+            throws IOException {
         for (var effect : effects) {
             if (effect instanceof FabricEffect.Store(var records)) {
-                life.file.append(records);
-            } else if (effect instanceof FabricEffect.Forget(var records)) {
-                life.file.drop(records);
+                running.file.append(records);
+            } else if (effect instanceof FabricEffect.Delete(var records)) {
+                running.file.drop(records);
             }
         }
     }
 
-    private SortedSet<Subject> reached(Life life) {
+    private SortedSet<Subject> reached(RunningNode running) {
         var reached = new TreeSet<Subject>();
-        for (var other : lives.values()) {
+        for (var other : runningNodes.values()) {
             boolean isCut =
-                    cutOff.contains(life.settings.name()) || cutOff.contains(other.settings.name());
+                    cutOff.contains(running.settings.name())
+                            || cutOff.contains(other.settings.name());
             if (!isCut
-                    && life.tunnels().contains(other.identity.subject())
-                    && other.tunnels().contains(life.identity.subject())) {
+                    && running.tunnels().contains(other.identity.subject())
+                    && other.tunnels().contains(running.identity.subject())) {
                 reached.add(other.identity.subject());
             }
         }
@@ -228,34 +236,33 @@ final class RunbookFabric implements AutoCloseable {
     }
 
     /**
-     * Replaces the CA with a new one, as happens when the authority directory is rebuilt without the old CA.
+     * Replaces the CA with a new one, as happens when the authority directory is rebuilt without
+     * the old CA.
      */
     static Certificate replaceIssuer(Path authority) throws IOException {
-        var issuer = CertificateAuthority.create("beijing", BEGIN, new SecureRandom());
+        var issuer = CertificateAuthority.create("beijing", START, new SecureRandom());
         AtomicFile.writeSecret(authority.resolve("ca.key"), issuer.keyPem());
         AtomicFile.writeSecret(authority.resolve("ca.crt"), issuer.certificatePem());
         return issuer.certificate();
     }
 
-    /**
-     * Returns the certificate of the CA that issued the node's TLS certificate.
-     */
-    static Certificate issuer(Path enrolment) throws IOException, GeneralSecurityException {
-        var stores = TlsStores.in(enrolment);
+    /** Returns the certificate of the CA that issued the node's TLS certificate. */
+    static Certificate issuer(Path enrollment) throws IOException, GeneralSecurityException {
+        var stores = TlsStores.in(enrollment);
         var password = stores.password().toCharArray();
         return KeyStore.getInstance(stores.keyStore().toFile(), password)
                 .getCertificateChain("node")[1];
     }
 
-    private static IpAddress address(Life life) {
-        return life.identity.grant().fabricAddress();
+    private static IpAddress address(RunningNode running) {
+        return running.identity.grant().fabricAddress();
     }
 
-    private Life life(String name) {
-        return Objects.requireNonNull(lives.get(name), () -> name + " is not running");
+    private RunningNode running(String name) {
+        return Objects.requireNonNull(runningNodes.get(name), () -> name + " is not running");
     }
 
     private Instant now() {
-        return BEGIN.plus(GossipSettings.DEFAULT.tick().multipliedBy(ticks));
+        return START.plus(GossipSettings.DEFAULT.tick().multipliedBy(ticks));
     }
 }

@@ -19,9 +19,7 @@ final class RunbookPage {
 
     private RunbookPage() {}
 
-    /**
-     * Returns the lines of the code blocks in a section: the commands and their output.
-     */
+    /** Returns the lines of the code blocks in a section: the commands and their output. */
     static List<String> commands(String section) throws IOException {
         var lines = new ArrayList<String>();
         boolean inside = false;
@@ -40,9 +38,10 @@ final class RunbookPage {
     }
 
     /**
-     * Converts a line of example output to a regex that accepts any numbers, keys and database location.
+     * Converts a line of example output to a regex that accepts any numbers, keys and database
+     * location.
      */
-    static String like(String line) {
+    static String outputPattern(String line) {
         var marked =
                 line.replaceAll("\\b[0-9a-f]{8}\\.\\.\\.", "\u0001")
                         .replaceAll("(?<![-\\w])\\d[\\d,]*(?![-\\w])", "\u0001")

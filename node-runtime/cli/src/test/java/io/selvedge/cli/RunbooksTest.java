@@ -5,9 +5,9 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Subject;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,18 +33,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs every recovery procedure in {@code docs/authority-backup.md} command by command, losing each part of the authority's state in turn. Some edges are disconnected during some of the recoveries.
+ * Runs every recovery procedure in {@code docs/authority-backup.md} command by command, losing each
+ * part of the authority's state in turn. Some edges are disconnected during some of the recoveries.
  */
 @Tag("slow")
 class RunbooksTest {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     private static final Pattern COMMAND = Pattern.compile("(cloud\\*|cloud1|new)# (.+)");
     private static final String AUTHORITY = "/var/lib/selvedge/authority";
     private static final String CONFIG = "/etc/selvedge/node.conf";
     private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
 
-    @TempDir private Path machines;
+    @TempDir private Path hosts;
     private final RunbookFabric fabric = new RunbookFabric();
     private final SortedSet<String> cloud = new TreeSet<>();
     private String journal = "";
@@ -57,67 +58,75 @@ class RunbooksTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void eachLeadsBackToAFabricThatObeys(int cloudNodes) throws Exception {
-        enrol(cloudNodes);
+    void everyRunbookRestoresATrustedAuthority(int cloudNodes) throws Exception {
+        enroll(cloudNodes);
         var granted = granted("cloud1");
-        var issuer = Files.readString(on("cloud1", AUTHORITY + "/ca.crt"));
-        follow("Take a backup");
-        assertObeyed();
+        var issuer = Files.readString(hostPath("cloud1", AUTHORITY + "/ca.crt"));
+        runSection("Take a backup");
+        assertNodesAcceptNewManifest();
 
-        var said = fabric.view("edge1").grants();
-        follow("Move to another machine");
-        assertThat(fabric.view("edge1").grants()).as("no grant is republished").isEqualTo(said);
+        var grantsBeforeMove = fabric.view("edge1").grants();
+        runSection("Move to another machine");
+        assertThat(fabric.view("edge1").grants())
+                .as("no grant is republished")
+                .isEqualTo(grantsBeforeMove);
         for (var left : List.of(CONFIG, "/etc/selvedge/enrolment", AUTHORITY)) {
-            assertThat(on("cloud1", left)).as("files from which a second authority could start").doesNotExist();
+            assertThat(hostPath("cloud1", left))
+                    .as("files from which a second authority could start")
+                    .doesNotExist();
         }
-        settle();
-        assertObeyed();
+        moveBackToCloud1();
+        assertNodesAcceptNewManifest();
 
         fabric.cutOff("edge4");
-        follow("Restore");
+        runSection("Restore");
         assertThat(granted("cloud1")).as("restored").isEqualTo(granted);
-        assertObeyed();
+        assertNodesAcceptNewManifest();
 
-        loseFolder();
-        follow("The authority's folder is lost");
-        assertThat(granted("cloud1")).as("grants after restoring the authority directory").isEqualTo(granted);
-        assertObeyed();
+        deleteAuthorityDirectory();
+        runSection("The authority's folder is lost");
+        assertThat(granted("cloud1"))
+                .as("grants after restoring the authority directory")
+                .isEqualTo(granted);
+        assertNodesAcceptNewManifest();
 
-        loseFolder();
-        follow("Rebuild without a backup");
+        deleteAuthorityDirectory();
+        runSection("Rebuild without a backup");
         assertThat(granted("cloud1")).as("rebuilt").isEqualTo(granted);
-        assertObeyed();
+        assertNodesAcceptNewManifest();
 
         fabric.cutOff("edge2", "edge3");
-        loseFolder();
+        deleteAuthorityDirectory();
         for (var node : cloud) {
-            Files.delete(on(node, "/etc/selvedge/enrolment/authority.key"));
+            Files.delete(hostPath(node, "/etc/selvedge/enrolment/authority.key"));
         }
-        follow("The key is lost as well");
+        runSection("The key is lost as well");
         assertThat(granted("cloud1")).as("grants under a new authority key").isEqualTo(granted);
-        assertObeyed();
+        assertNodesAcceptNewManifest();
         for (var edge : EDGES) {
             assertThat(granted(edge)).as("%s", edge).containsKey(edge);
             assertThat(granted).as("%s", edge).containsAllEntriesOf(granted(edge));
         }
-        enrolOneMore();
-        assertThat(on("cloud1", AUTHORITY + "/ca.crt"))
+        enrollAnotherNode();
+        assertThat(hostPath("cloud1", AUTHORITY + "/ca.crt"))
                 .as("the CA is unchanged, so existing nodes trust new nodes")
                 .hasContent(issuer);
-        var next = RunbookFabric.replaceIssuer(on("cloud1", AUTHORITY));
-        follow("The CA is lost");
-        assertThat(RunbookFabric.issuer(on("cloud1", "/etc/selvedge/enrolment"))).isEqualTo(next);
+        var next = RunbookFabric.replaceIssuer(hostPath("cloud1", AUTHORITY));
+        runSection("The CA is lost");
+        assertThat(RunbookFabric.issuer(hostPath("cloud1", "/etc/selvedge/enrolment")))
+                .isEqualTo(next);
     }
 
     /**
-     * Reconnects all edges, adds a Community, and checks that its members accept it from the authority.
+     * Reconnects all edges, adds a Community, and checks that its members accept it from the
+     * authority.
      */
-    private void assertObeyed() throws Exception {
+    private void assertNodesAcceptNewManifest() throws Exception {
         fabric.cutOff();
         fabric.gossip();
         var name = "again-" + ++changes;
         Files.writeString(
-                on("cloud1", "/etc/selvedge/intent").resolve(name + ".yaml"),
+                hostPath("cloud1", "/etc/selvedge/intent").resolve(name + ".yaml"),
                 """
                 apiVersion: fabedge.io/v1alpha1
                 kind: Community
@@ -125,18 +134,18 @@ class RunbooksTest {
                 spec: { members: [beijing.edge2, beijing.edge4] }
                 """
                         .formatted(name));
-        fabric.govern("cloud1");
+        fabric.reconcileManifests("cloud1");
         for (var edge : List.of("edge2", "edge4")) {
-            assertThat(fabric.view(edge).members(name)).as("members of %s in the view of %s", name, edge).hasSize(2);
+            assertThat(fabric.view(edge).members(name))
+                    .as("members of %s in the view of %s", name, edge)
+                    .hasSize(2);
         }
     }
 
-    /**
-     * Checks that the restored authority directory can enroll a new node.
-     */
-    private void enrolOneMore() throws IOException {
+    /** Checks that the restored authority directory can enroll a new node. */
+    private void enrollAnotherNode() throws IOException {
         Files.writeString(
-                on("cloud1", "/etc/selvedge/intent/edge9.yaml"),
+                hostPath("cloud1", "/etc/selvedge/intent/edge9.yaml"),
                 """
                 apiVersion: v1
                 kind: Node
@@ -145,9 +154,9 @@ class RunbooksTest {
                 """);
         var args =
                 new ArrayList<>(
-                        List.of("enroll", "node", "--to", machines.resolve("enrolled").toString()));
-        args.addAll(List.of("--authority", on("cloud1", AUTHORITY).toString()));
-        args.addAll(List.of("--manifests", on("cloud1", "/etc/selvedge/intent").toString()));
+                        List.of("enroll", "node", "--to", hosts.resolve("enrolled").toString()));
+        args.addAll(List.of("--authority", hostPath("cloud1", AUTHORITY).toString()));
+        args.addAll(List.of("--manifests", hostPath("cloud1", "/etc/selvedge/intent").toString()));
         args.addAll(journalArguments());
         assertThat(selvedge(args)).contains("edge9: ").doesNotContain("edge1: ");
     }
@@ -155,37 +164,37 @@ class RunbooksTest {
     /**
      * Runs the commands of a runbook section in order, and checks their output against the runbook.
      */
-    private void follow(String section) throws Exception {
-        var said = "";
+    private void runSection(String section) throws Exception {
+        var output = "";
         for (var line : RunbookPage.commands(section)) {
             var command = COMMAND.matcher(line);
             if (command.matches()) {
-                said = "";
+                output = "";
                 var where = command.group(1);
                 for (var node : where.equals("cloud*") ? cloud : List.of(where)) {
-                    said += play(node, List.of(command.group(2).split(" ")));
+                    output += runCommand(node, List.of(command.group(2).split(" ")));
                 }
             } else {
-                assertThat(said)
+                assertThat(output)
                         .as("%s: output shown in the runbook", section)
-                        .containsPattern(RunbookPage.like(line));
+                        .containsPattern(RunbookPage.outputPattern(line));
             }
         }
     }
 
-    private String play(String node, List<String> command) throws Exception {
-        var here =
+    private String runCommand(String node, List<String> command) throws Exception {
+        var localArgs =
                 command.stream()
                         .skip(1)
-                        .map(word -> word.startsWith("/") ? on(node, word).toString() : word)
+                        .map(word -> word.startsWith("/") ? hostPath(node, word).toString() : word)
                         .collect(Collectors.toCollection(ArrayList::new));
         return switch (command.getFirst()) {
             case "selvedge" ->
                     // Skip 'node install' and 'node uninstall', which would change the test host.
-                    here.getFirst().equals("node") ? "" : selvedge(here);
+                    localArgs.getFirst().equals("node") ? "" : selvedge(localArgs);
             case "tar" -> {
-                here.addFirst("tar");
-                new Commands(List.of()).run("", here.toArray(String[]::new));
+                localArgs.addFirst("tar");
+                new CommandRunner(List.of()).run("", localArgs.toArray(String[]::new));
                 if (node.equals("new")) {
                     relocate("cloud1", node);
                 }
@@ -206,7 +215,7 @@ class RunbooksTest {
             }
             case "mv" -> {
                 if (journal.isEmpty()) {
-                    Files.move(on(node, command.get(1)), on(node, command.get(2)));
+                    Files.move(hostPath(node, command.get(1)), hostPath(node, command.get(2)));
                 } else {
                     configure(newDatabase()); // as the runbook advises for PostgreSQL
                 }
@@ -215,30 +224,29 @@ class RunbooksTest {
             case "install", "scp" -> {
                 var from = command.get(command.size() - 2).replaceFirst("^cloud1:", "");
                 boolean isRemote = command.getFirst().equals("scp");
-                copy(on(isRemote ? "cloud1" : node, from), on(node, command.getLast()));
+                copy(hostPath(isRemote ? "cloud1" : node, from), hostPath(node, command.getLast()));
                 yield "";
             }
-            default -> throw new AssertionError("this test does not support the command " + command);
+            default ->
+                    throw new AssertionError("this test does not support the command " + command);
         };
     }
 
-    /**
-     * Rewrites the paths in a copied configuration. On real hosts the paths would be identical.
-     */
+    /** Rewrites the paths in a copied configuration. On real hosts the paths would be identical. */
     private void relocate(String from, String to) throws IOException {
-        var config = on(to, CONFIG);
+        var config = hostPath(to, CONFIG);
         var text = Files.readString(config);
-        Files.writeString(
-                config, text.replace(machines.resolve(from) + "/", machines.resolve(to) + "/"));
+        Files.writeString(config, text.replace(hosts.resolve(from) + "/", hosts.resolve(to) + "/"));
     }
 
     /**
-     * Moves the node back from the host "new", because the later sections of the runbook call its host "cloud1".
+     * Moves the node back from the host "new", because the later sections of the runbook call its
+     * host "cloud1".
      */
-    private void settle() throws Exception {
+    private void moveBackToCloud1() throws Exception {
         fabric.stop("cloud1");
-        for (var folder : List.of("/etc/selvedge", "/var/lib/selvedge")) {
-            Files.move(on("new", folder), on("cloud1", folder));
+        for (var directory : List.of("/etc/selvedge", "/var/lib/selvedge")) {
+            Files.move(hostPath("new", directory), hostPath("cloud1", directory));
         }
         relocate("new", "cloud1");
         start("cloud1");
@@ -250,33 +258,29 @@ class RunbooksTest {
         Files.setPosixFilePermissions(to, PosixFilePermissions.fromString("rw-------"));
     }
 
-    /**
-     * Starts a node. The authority publishes only after the last cloud node has started.
-     */
-    private void start(String machine) throws Exception {
-        var node = machine.equals("new") ? "cloud1" : machine;
-        fabric.start(node, on(machine, CONFIG));
+    /** Starts a node. The authority publishes only after the last cloud node has started. */
+    private void start(String host) throws Exception {
+        var node = host.equals("new") ? "cloud1" : host;
+        fabric.start(node, hostPath(host, CONFIG));
         if (node.equals(cloud.last())) {
-            fabric.govern("cloud1");
+            fabric.reconcileManifests("cloud1");
         }
     }
 
     private String selvedge(List<String> arguments) {
-        var said = new StringWriter();
+        var output = new StringWriter();
         int code =
                 Selvedge.commandLine()
-                        .setOut(new PrintWriter(said, true))
-                        .setErr(new PrintWriter(said, true))
+                        .setOut(new PrintWriter(output, true))
+                        .setErr(new PrintWriter(output, true))
                         .execute(arguments.toArray(String[]::new));
-        assertThat(code).as("%s: %s", arguments, said).isZero();
-        return said.toString().replaceAll(Pattern.quote(machines.toString()) + "/\\w+", "");
+        assertThat(code).as("%s: %s", arguments, output).isZero();
+        return output.toString().replaceAll(Pattern.quote(hosts.toString()) + "/\\w+", "");
     }
 
-    /**
-     * Deletes the authority directory and its contents, including the journal.
-     */
-    private void loseFolder() throws IOException {
-        try (var files = Files.walk(on("cloud1", AUTHORITY))) {
+    /** Deletes the authority directory and its contents, including the journal. */
+    private void deleteAuthorityDirectory() throws IOException {
+        try (var files = Files.walk(hostPath("cloud1", AUTHORITY))) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -286,8 +290,8 @@ class RunbooksTest {
         }
     }
 
-    private void enrol(int cloudNodes) throws Exception {
-        var intent = Files.createDirectories(on("cloud1", "/etc/selvedge/intent"));
+    private void enroll(int cloudNodes) throws Exception {
+        var intent = Files.createDirectories(hostPath("cloud1", "/etc/selvedge/intent"));
         for (var file : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
             Files.copy(Path.of("../../examples/demo").resolve(file), intent.resolve(file));
         }
@@ -306,25 +310,26 @@ class RunbooksTest {
                                 .formatted(number));
             }
         }
-        Files.createDirectories(on("cloud1", "/backup"));
-        AtomicFile.writeSecret(on("cloud1", "/root/passphrase"), "as long as it takes\n");
+        Files.createDirectories(hostPath("cloud1", "/backup"));
+        AtomicFile.writeSecret(hostPath("cloud1", "/root/passphrase"), "as long as it takes\n");
         journal = cloudNodes == 1 ? "" : newDatabase();
-        var root = on("cloud1", "/media/usb/root").toString();
-        var authority = on("cloud1", AUTHORITY).toString();
+        var root = hostPath("cloud1", "/media/usb/root").toString();
+        var authority = hostPath("cloud1", AUTHORITY).toString();
         selvedge(List.of("enroll", "root", "--to", root));
-        var made = "enroll authority --fabric beijing --root %s --to %s".formatted(root, authority);
-        selvedge(List.of(made.split(" ")));
+        var createAuthority =
+                "enroll authority --fabric beijing --root %s --to %s".formatted(root, authority);
+        selvedge(List.of(createAuthority.split(" ")));
         var nodes = new ArrayList<>(List.of("enroll", "node", "--authority", authority));
         nodes.addAll(List.of("--manifests", intent.toString()));
-        nodes.addAll(List.of("--to", machines.resolve("enrolled").toString()));
+        nodes.addAll(List.of("--to", hosts.resolve("enrolled").toString()));
         nodes.addAll(journalArguments());
         selvedge(nodes);
         for (var node : EDGES) {
-            place(node);
-            fabric.start(node, on(node, CONFIG));
+            installEnrollment(node);
+            fabric.start(node, hostPath(node, CONFIG));
         }
         for (var node : cloud) {
-            place(node);
+            installEnrollment(node);
         }
         configure(journal);
         for (var node : cloud) {
@@ -332,11 +337,11 @@ class RunbooksTest {
         }
     }
 
-    private void place(String node) throws IOException {
-        var enrolment = on(node, "/etc/selvedge/enrolment");
-        Files.createDirectories(enrolment.resolveSibling(""));
-        Files.move(machines.resolve("enrolled").resolve(node), enrolment);
-        Files.writeString(on(node, CONFIG), config(node, ""));
+    private void installEnrollment(String node) throws IOException {
+        var enrollment = hostPath(node, "/etc/selvedge/enrolment");
+        Files.createDirectories(enrollment.resolveSibling(""));
+        Files.move(hosts.resolve("enrolled").resolve(node), enrollment);
+        Files.writeString(hostPath(node, CONFIG), config(node, ""));
     }
 
     private List<String> journalArguments() {
@@ -345,23 +350,23 @@ class RunbooksTest {
                 : List.of("--journal", journal, "--password-file", password().toString());
     }
 
-    /**
-     * Sets the journal URL on all cloud nodes. An empty URL selects the H2 file.
-     */
+    /** Sets the journal URL on all cloud nodes. An empty URL selects the H2 file. */
     private void configure(String where) throws IOException {
         journal = where;
         var authority =
                 journal.isEmpty()
-                        ? "journal = \"h2:%s/journal\"".formatted(on("cloud1", AUTHORITY))
+                        ? "journal = \"h2:%s/journal\"".formatted(hostPath("cloud1", AUTHORITY))
                         : "journal = \"%s\", password-file = \"%s\"".formatted(journal, password());
         for (var node : cloud) {
             var more = "selvedge.node.authority { %s }%n".formatted(authority);
             if (node.equals("cloud1")) {
                 more +=
                         "selvedge.node.intent { folder = \"%s\", registrations = \"%s/registrations\", state = \"%2$s\" }%n"
-                                .formatted(on(node, "/etc/selvedge/intent"), on(node, AUTHORITY));
+                                .formatted(
+                                        hostPath(node, "/etc/selvedge/intent"),
+                                        hostPath(node, AUTHORITY));
             }
-            Files.writeString(on(node, CONFIG), config(node, more));
+            Files.writeString(hostPath(node, CONFIG), config(node, more));
         }
     }
 
@@ -369,8 +374,8 @@ class RunbooksTest {
         return "selvedge.node { name = %s, data-dir = \"%s\", enrolment = \"%s\" }%n%s"
                 .formatted(
                         node,
-                        on(node, "/var/lib/selvedge/node"),
-                        on(node, "/etc/selvedge/enrolment"),
+                        hostPath(node, "/var/lib/selvedge/node"),
+                        hostPath(node, "/etc/selvedge/enrolment"),
                         more);
     }
 
@@ -381,19 +386,15 @@ class RunbooksTest {
     }
 
     private Path password() {
-        return machines.resolve("password");
+        return hosts.resolve("password");
     }
 
-    /**
-     * Maps an absolute path on a simulated host to its location in the test directory.
-     */
-    private Path on(String node, String path) {
-        return machines.resolve(node).resolve(path.substring(1));
+    /** Maps an absolute path on a simulated host to its location in the test directory. */
+    private Path hostPath(String node, String path) {
+        return hosts.resolve(node).resolve(path.substring(1));
     }
 
-    /**
-     * Returns a summary of each grant in the view of the given node, keyed by node name.
-     */
+    /** Returns a summary of each grant in the view of the given node, keyed by node name. */
     private SortedMap<String, String> granted(String node) {
         View view = fabric.view(node);
         return view.grants().entrySet().stream()

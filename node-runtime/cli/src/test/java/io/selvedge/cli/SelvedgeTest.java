@@ -22,7 +22,7 @@ class SelvedgeTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void theVersionIsSaidAsTextAndAsJson() throws Exception {
+    void printsVersionAsTextAndJson() throws Exception {
         assertThat(run("version")).isZero();
         assertThat(out.toString()).matches("selvedge \\d+\\.\\d+\\.\\d+\\S* \\(Java 25\\S*\\)\n");
         out.getBuffer().setLength(0);
@@ -31,7 +31,7 @@ class SelvedgeTest {
     }
 
     @Test
-    void aWrongCallIsSaidInOneLine() {
+    void reportsUsageErrorInOneLine() {
         assertThat(run("weave")).isEqualTo(2);
         assertThat(err.toString()).startsWith("selvedge: ").contains("weave").hasLineCount(1);
         err.getBuffer().setLength(0);
@@ -80,11 +80,9 @@ class SelvedgeTest {
         command.getSubcommands().values().forEach(SelvedgeTest::assertHelpOmitsLabs);
     }
 
-    /**
-     * A logger lookup makes the JVM scan every jar, which takes longer than the command itself.
-     */
+    /** A logger lookup makes the JVM scan every jar, which takes longer than the command itself. */
     @Test
-    void nobodyLooksForLoggersAsACommandEnds() throws Exception {
+    void doesNotLookUpLoggersOnExit() throws Exception {
         var command =
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -94,9 +92,9 @@ class SelvedgeTest {
                         Selvedge.class.getName(),
                         "version");
         var process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).isZero();
-        assertThat(said).contains("selvedge 0.").doesNotContain("LoggerFinder");
+        assertThat(output).contains("selvedge 0.").doesNotContain("LoggerFinder");
     }
 
     private int run(String... args) {

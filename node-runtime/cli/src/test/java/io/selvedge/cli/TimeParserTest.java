@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TimeParserTest {
-    private static final TimeParser MOMENTS =
+    private static final TimeParser PARSER =
             new TimeParser(ZonedDateTime.parse("2026-11-22T15:30:00+08:00[Asia/Shanghai]"));
 
     @ParameterizedTest
@@ -36,8 +36,8 @@ class TimeParserTest {
         "1w, 2026-11-15T07:30:00Z",
         "45s, 2026-11-22T07:29:15Z"
     })
-    void peoplesFormsAreRead(String text, Instant moment) {
-        assertThat(MOMENTS.parse(text)).isEqualTo(moment);
+    void parsesAbsoluteAndRelativeTimes(String text, Instant expected) {
+        assertThat(PARSER.parse(text)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -55,8 +55,8 @@ class TimeParserTest {
                 "99999999999999999999m",
                 "9999999999999w"
             })
-    void otherFormsAreRefusedWithExamples(String text) {
-        assertThatThrownBy(() -> MOMENTS.parse(text))
+    void rejectsInvalidTimeAndShowsExamples(String text) {
+        assertThatThrownBy(() -> PARSER.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("'" + text + "' is no time: write 2026-11-22T14:00:00Z");
     }

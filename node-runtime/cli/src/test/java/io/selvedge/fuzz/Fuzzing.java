@@ -11,38 +11,35 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Runs Jazzer's coverage-guided search on each fuzz target, to find inputs that cause an unexpected exception.
- * <p>Run it with {@code ./selvedge fuzz [SECONDS [TARGET]]}, where SECONDS is the time per fuzz target. Exits with 1 if any fuzz target failed.
+ * Runs Jazzer's coverage-guided search on each fuzz target, to find inputs that cause an unexpected
+ * exception.
+ *
+ * <p>Run it with {@code ./selvedge fuzz [SECONDS [TARGET]]}, where SECONDS is the time per fuzz
+ * target. Exits with 1 if any fuzz target failed.
  */
 public final class Fuzzing {
-    private static final Path KEPT = Path.of("src/test/resources/io/selvedge/fuzz");
-    private static final Path FOUND = Path.of("target/fuzz");
+    private static final Path CORPUS_ROOT = Path.of("src/test/resources/io/selvedge/fuzz");
+    private static final Path FINDINGS_ROOT = Path.of("target/fuzz");
 
-    private static Door door = Door.RECORD;
+    private static FuzzTarget fuzzTarget = FuzzTarget.RECORD;
 
     private Fuzzing() {}
 
-    /**
-     * Selects the fuzz target. Jazzer calls this method once, in a separate process.
-     */
+    /** Selects the fuzz target. Jazzer calls this method once, in a separate process. */
     public static void fuzzerInitialize(String[] arguments) {
-        door = Door.valueOf(arguments[0]);
-        door.take(new byte[0]); // Creates the fixtures before the timed search.
+        fuzzTarget = FuzzTarget.valueOf(arguments[0]);
+        fuzzTarget.run(new byte[0]); // Creates the fixtures before the timed search.
     }
 
-    /**
-     * Runs the selected fuzz target. Jazzer calls this method for each input.
-     */
+    /** Runs the selected fuzz target. Jazzer calls this method for each input. */
     public static void fuzzerTestOneInput(byte[] input) {
-        door.take(input);
+        fuzzTarget.run(input);
     }
 
-    /**
-     * Returns the stored corpus of a fuzz target.
-     */
-    static List<byte[]> kept(Door door) throws IOException {
+    /** Returns the stored corpus of a fuzz target. */
+    static List<byte[]> corpusInputs(FuzzTarget fuzzTarget) throws IOException {
         var inputs = new ArrayList<byte[]>();
-        try (var files = Files.list(folder(door))) {
+        try (var files = Files.list(corpusDirectory(fuzzTarget))) {
             for (var file : files.sorted().toList()) {
                 inputs.add(Files.readAllBytes(file));
             }
@@ -50,34 +47,37 @@ public final class Fuzzing {
         return inputs;
     }
 
-    private static Path folder(Door door) {
-        return KEPT.resolve(door.name().toLowerCase(Locale.ROOT));
+    private static Path corpusDirectory(FuzzTarget fuzzTarget) {
+        return CORPUS_ROOT.resolve(fuzzTarget.name().toLowerCase(Locale.ROOT));
     }
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
-        var wanted = Pattern.compile(arguments[1], Pattern.CASE_INSENSITIVE);
-        var broken = new ArrayList<Door>();
-        for (var each : Door.values()) {
-            if (wanted.matcher(each.name()).matches()
+        var selection = Pattern.compile(arguments[1], Pattern.CASE_INSENSITIVE);
+        var failed = new ArrayList<FuzzTarget>();
+        for (var each : FuzzTarget.values()) {
+            if (selection.matcher(each.name()).matches()
                     && jazzer(each, arguments[0]).inheritIO().start().waitFor() != 0) {
-                broken.add(each);
+                failed.add(each);
             }
         }
-        System.out.printf("failed fuzz targets: %s; the findings are in %s%n", broken, FOUND);
-        System.exit(broken.isEmpty() ? 0 : 1);
+        System.out.printf(
+                "failed fuzz targets: %s; the findings are in %s%n", failed, FINDINGS_ROOT);
+        System.exit(failed.isEmpty() ? 0 : 1);
     }
 
-    private static ProcessBuilder jazzer(Door door, String seconds) throws IOException {
-        return jazzer(Fuzzing.class, door.name(), folder(door), seconds, 0);
+    private static ProcessBuilder jazzer(FuzzTarget fuzzTarget, String seconds) throws IOException {
+        return jazzer(Fuzzing.class, fuzzTarget.name(), corpusDirectory(fuzzTarget), seconds, 0);
     }
 
     /**
-     * Builds a Jazzer process that exits with 0 if it finds no failure. A seed of 0 selects a random seed.
+     * Builds a Jazzer process that exits with 0 if it finds no failure. A seed of 0 selects a
+     * random seed.
      */
     static ProcessBuilder jazzer(
             Class<?> target, String name, Path corpus, String seconds, int seed)
             throws IOException {
-        var found = Files.createDirectories(FOUND.resolve(name.toLowerCase(Locale.ROOT)));
+        var findings =
+                Files.createDirectories(FINDINGS_ROOT.resolve(name.toLowerCase(Locale.ROOT)));
         var command =
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -94,12 +94,12 @@ public final class Fuzzing {
                         "--target_class=" + target.getName(),
                         "--target_args=" + name,
                         "--instrumentation_includes=io.selvedge.**",
-                        "--reproducer_path=" + FOUND,
-                        "-artifact_prefix=" + found + "-",
+                        "--reproducer_path=" + FINDINGS_ROOT,
+                        "-artifact_prefix=" + findings + "-",
                         "-max_total_time=" + seconds,
                         "-print_final_stats=1",
                         "-seed=" + seed,
-                        found.toString(),
+                        findings.toString(),
                         corpus.toString());
         return new ProcessBuilder(command);
     }

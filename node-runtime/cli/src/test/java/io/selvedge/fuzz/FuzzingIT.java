@@ -13,21 +13,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs Jazzer for two minutes on all fuzz targets, using the seed of the test run.
- */
+/** Runs Jazzer for two minutes on all fuzz targets, using the seed of the test run. */
 @Tag("search")
 class FuzzingIT {
     private static final int NEW_INPUTS_MIN = 50;
 
     @Test
-    void nothingThatLeadsToNewCodeBreaksADoor(@TempDir Path folder) throws Exception {
+    void coverageGuidedFuzzingFindsNoFailure(@TempDir Path directory) throws Exception {
         var log = Path.of("target", "fuzzing.log");
         var jazzer =
                 Fuzzing.jazzer(
-                                AllDoors.class,
+                                AllFuzzTargets.class,
                                 "all",
-                                AllDoors.corpus(folder.resolve("kept")),
+                                AllFuzzTargets.corpus(directory.resolve("kept")),
                                 "120",
                                 TestRun.seed())
                         .redirectErrorStream(true)
@@ -39,14 +37,16 @@ class FuzzingIT {
             jazzer.destroyForcibly();
         }
 
-        var said = BoundedFile.ending(log, 16_000);
-        assertThat(jazzer.exitValue()).as(said).isZero();
-        assertThat(said).as("Jazzer measured coverage of the project's code").containsPattern("DONE +cov: [1-9]");
-        for (var door : Door.values()) {
-            var tried = Pattern.compile("tried " + door + " (\\d+)").matcher(said);
-            assertThat(tried.find()).as(said).isTrue();
-            assertThat(Integer.parseInt(tried.group(1)) - Fuzzing.kept(door).size())
-                    .as("new inputs for %s", door)
+        var output = BoundedFile.tail(log, 16_000);
+        assertThat(jazzer.exitValue()).as(output).isZero();
+        assertThat(output)
+                .as("Jazzer measured coverage of the project's code")
+                .containsPattern("DONE +cov: [1-9]");
+        for (var target : FuzzTarget.values()) {
+            var tried = Pattern.compile("tried " + target + " (\\d+)").matcher(output);
+            assertThat(tried.find()).as(output).isTrue();
+            assertThat(Integer.parseInt(tried.group(1)) - Fuzzing.corpusInputs(target).size())
+                    .as("new inputs for %s", target)
                     .isGreaterThanOrEqualTo(NEW_INPUTS_MIN);
         }
     }

@@ -15,28 +15,28 @@ import java.nio.file.Path;
 final class RawSocket {
     private RawSocket() {}
 
-    static void ask(Path server, byte[] bytes) throws IOException {
+    static void request(Path server, byte[] bytes) throws IOException {
         try (var channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(server));
-            say(channel, bytes);
+            sendAndDrain(channel, bytes);
         }
     }
 
     /**
      * Writes all bytes, shuts down the output, and then reads until the peer closes the connection.
      */
-    static void say(SocketChannel channel, byte[] bytes) throws IOException {
+    static void sendAndDrain(SocketChannel channel, byte[] bytes) throws IOException {
         try {
             var rest = ByteBuffer.wrap(bytes);
             while (rest.hasRemaining()) {
                 channel.write(rest);
             }
             channel.shutdownOutput();
-            var heard = ByteBuffer.allocate(8 * 1024);
-            while (channel.read(heard.clear()) >= 0) {
+            var reply = ByteBuffer.allocate(8 * 1024);
+            while (channel.read(reply.clear()) >= 0) {
                 // Discard the reply.
             }
-        } catch (IOException hungUp) {
+        } catch (IOException closedByPeer) {
             // The peer may close the connection before it has read all bytes.
         }
     }

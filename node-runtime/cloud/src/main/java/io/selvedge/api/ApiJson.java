@@ -21,7 +21,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Converts the responses of the authority API to JSON. Times are written in ISO 8601 and UTC, and absent values are written as null.
+ * Converts the responses of the authority API to JSON. Times are written in ISO 8601 and UTC, and
+ * absent values are written as null.
  */
 final class ApiJson {
     private static final JsonMapper MAPPER =
@@ -38,14 +39,14 @@ final class ApiJson {
         return MAPPER.valueToTree(records);
     }
 
-    static JsonNode status(FabricStatus status, LiveStatus present) {
+    static JsonNode status(FabricStatus status, LiveStatus liveStatus) {
         ObjectNode body = MAPPER.valueToTree(status);
         for (var node : body.get("nodes")) {
-            var last = present.seen().get(node.get("name").textValue());
+            var last = liveStatus.seen().get(node.get("name").textValue());
             ((ObjectNode) node).put("lastSeen", last == null ? null : last.toString());
         }
-        present.problems().forEach(body.putArray("problems")::add);
-        body.put("desired", present.wanted());
+        liveStatus.problems().forEach(body.putArray("problems")::add);
+        body.put("desired", liveStatus.wanted());
         return body;
     }
 
@@ -57,7 +58,8 @@ final class ApiJson {
     }
 
     /**
-     * Builds an error body. Control characters are replaced, so that the message remains a single line even if it quotes the request.
+     * Builds an error body. Control characters are replaced, so that the message remains a single
+     * line even if it quotes the request.
      */
     static ObjectNode problem(String problem) {
         var line = CONTROL.matcher(problem).replaceAll("\uFFFD");
@@ -100,8 +102,8 @@ final class ApiJson {
         if (cause == null) {
             json.putNull("cause");
         } else {
-            var why = json.putObject("cause").put("rule", cause.rule());
-            cause.records().forEach(why.putArray("records")::add);
+            var causeJson = json.putObject("cause").put("rule", cause.rule());
+            cause.records().forEach(causeJson.putArray("records")::add);
         }
         json.set("details", parse(entry.details().getBytes(UTF_8)));
         return json;

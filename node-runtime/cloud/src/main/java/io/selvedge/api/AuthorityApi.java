@@ -30,30 +30,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the authority API over HTTPS on a cloud node's fabric address. Client and server both authenticate with a certificate issued by the fabric's CA. The server runs as a component of the Akka cluster and stops with its actor system.
+ * Serves the authority API over HTTPS on a cloud node's fabric address. Client and server both
+ * authenticate with a certificate issued by the fabric's CA. The server runs as a component of the
+ * Akka cluster and stops with its actor system.
  */
 public final class AuthorityApi implements ClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
-    private static final Duration AGAIN = Duration.ofSeconds(5);
-    private static final Duration LAST_WORDS = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
-    /**
-     * Runs each request on its own virtual thread, because a request may block on the database.
-     */
-    private static final Executor THREADS =
+    /** Runs each request on its own virtual thread, because a request may block on the database. */
+    private static final Executor REQUEST_EXECUTOR =
             task -> Thread.ofVirtual().name("authority-api").start(task);
 
-    private static final String MANAGEMENT = "/management/";
+    private static final String MANAGEMENT_PREFIX = "/management/";
 
     private final AuditApi api;
     private final Management management;
     private final IpAddress address;
     private final int port;
     private final Supplier<SSLContext> tls;
-    private final Predicate<X509Certificate> mayAsk;
+    private final Predicate<X509Certificate> isAuthorized;
 
     /**
-     * Supplies the routes of Akka Management, which shares the port and the access check of the authority API.
+     * Supplies the routes of Akka Management, which shares the port and the access check of the
+     * authority API.
      */
     @FunctionalInterface
     public interface Management {
@@ -62,8 +63,11 @@ public final class AuthorityApi implements ClusterComponent {
 
     /**
      * Creates the server without binding the port.
-     * @param tls supplies a TLS context that presents this node's certificate and trusts only the fabric's CA
-     * @param mayAsk decides whether a client certificate gives access to the whole API; called from multiple threads
+     *
+     * @param tls supplies a TLS context that presents this node's certificate and trusts only the
+     *     fabric's CA
+     * @param isAuthorized decides whether a client certificate gives access to the whole API;
+     *     called from multiple threads
      */
     public AuthorityApi(
             AuditApi api,
@@ -71,13 +75,13 @@ public final class AuthorityApi implements ClusterComponent {
             IpAddress address,
             int port,
             Supplier<SSLContext> tls,
-            Predicate<X509Certificate> mayAsk) {
+            Predicate<X509Certificate> isAuthorized) {
         this.api = api;
         this.management = management;
         this.address = address;
         this.port = port;
         this.tls = tls;
-        this.mayAsk = mayAsk;
+        this.isAuthorized = isAuthorized;
     }
 
     @Override
@@ -98,7 +102,7 @@ public final class AuthorityApi implements ClusterComponent {
                         var _ =
                                 system.scheduler()
                                         .scheduleOnce(
-                                                AGAIN,
+                                                RETRY_DELAY,
                                                 () -> moveIn(system),
                                                 system.executionContext());
                     }
@@ -110,26 +114,29 @@ public final class AuthorityApi implements ClusterComponent {
                 .newServerAt(address.toString(), port)
                 .enableHttps(ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get())))
                 .bind((HttpRequest request) -> answer(system, request))
-                .thenApply(binding -> binding.addToCoordinatedShutdown(LAST_WORDS, system));
+                .thenApply(binding -> binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system));
     }
 
     private CompletionStage<HttpResponse> answer(ActorSystem system, HttpRequest request)
             throws Exception {
-        if (request.getUri().path().startsWith(MANAGEMENT) && isAllowed(request)) {
+        if (request.getUri().path().startsWith(MANAGEMENT_PREFIX) && isAllowed(request)) {
             return management.routes(system).apply(request);
         }
         var _ = request.discardEntityBytes(system);
-        return CompletableFuture.supplyAsync(() -> response(request), THREADS);
+        return CompletableFuture.supplyAsync(() -> response(request), REQUEST_EXECUTOR);
     }
 
     private HttpResponse response(HttpRequest request) {
         var answer =
                 !isAllowed(request)
-                        ? Answer.problem(
-                                Answer.FORBIDDEN,
-                                "access denied: only cloud nodes may use this API;" + " use the enrollment credentials of a cloud node")
+                        ? ApiResponse.problem(
+                                ApiResponse.FORBIDDEN,
+                                "access denied: only cloud nodes may use this API;"
+                                        + " use the enrollment credentials of a cloud node")
                         : !request.method().equals(HttpMethods.GET)
-                                ? Answer.problem(Answer.NOT_ALLOWED, "this API is read-only: use GET")
+                                ? ApiResponse.problem(
+                                        ApiResponse.METHOD_NOT_ALLOWED,
+                                        "this API is read-only: use GET")
                                 : api.get(target(request));
         return HttpResponse.create()
                 .withStatus(answer.status())
@@ -141,9 +148,10 @@ public final class AuthorityApi implements ClusterComponent {
                 .map(TlsSessionInfo::getSession)
                 .map(session -> {
                     try {
-                        return session.getPeerCertificates()[0] instanceof X509Certificate holder
-                                && mayAsk.test(holder);
-                    } catch (SSLPeerUnverifiedException unproven) {
+                        return session.getPeerCertificates()[0]
+                                        instanceof X509Certificate certificate
+                                && isAuthorized.test(certificate);
+                    } catch (SSLPeerUnverifiedException unverified) {
                         return false;
                     }
                 })

@@ -13,11 +13,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path and query parameters of an API request. Invalid input causes an {@link IllegalArgumentException} whose message is meant for the client.
+ * The path and query parameters of an API request. Invalid input causes an {@link
+ * IllegalArgumentException} whose message is meant for the client.
  */
 record RequestUri(String path, Map<String, String> parameters) {
     /**
-     * The maximum length of a request URI. It fits two percent-encoded names of 253 characters plus all other parameters.
+     * The maximum length of a request URI. It fits two percent-encoded names of 253 characters plus
+     * all other parameters.
      */
     static final int LENGTH_MAX = 2_000;
 
@@ -35,11 +37,13 @@ record RequestUri(String path, Map<String, String> parameters) {
             for (var pair : query.split("&", -1)) {
                 int equals = pair.indexOf('=');
                 if (equals < 1) {
-                    throw new IllegalArgumentException("query parameter '" + pair + "' is not in the form name=value");
+                    throw new IllegalArgumentException(
+                            "query parameter '" + pair + "' is not in the form name=value");
                 }
                 var name = decode(pair.substring(0, equals));
                 if (parameters.put(name, decode(pair.substring(equals + 1))) != null) {
-                    throw new IllegalArgumentException("query parameter '" + name + "' is given twice");
+                    throw new IllegalArgumentException(
+                            "query parameter '" + name + "' is given twice");
                 }
             }
         }
@@ -47,11 +51,12 @@ record RequestUri(String path, Map<String, String> parameters) {
     }
 
     /** Rejects all other parameters, and returns this URI. */
-    RequestUri allow(String... names) {
+    RequestUri allowOnly(String... names) {
         for (var name : parameters.keySet()) {
             if (!List.of(names).contains(name)) {
                 throw new IllegalArgumentException(
-                        "unknown parameter '%s' for %s; see /v1/openapi.json".formatted(name, path));
+                        "unknown parameter '%s' for %s; see /v1/openapi.json"
+                                .formatted(name, path));
             }
         }
         return this;
@@ -84,29 +89,31 @@ record RequestUri(String path, Map<String, String> parameters) {
             var time = value == null ? null : Instant.parse(value);
             if (time != null && (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST))) {
                 throw new IllegalArgumentException(
-                        "invalid %s '%s': the year must be between 1970 and 9999".formatted(name, value));
+                        "invalid %s '%s': the year must be between 1970 and 9999"
+                                .formatted(name, value));
             }
             return time;
-        } catch (DateTimeParseException wrong) {
+        } catch (DateTimeParseException invalid) {
             throw new IllegalArgumentException(
-                    "invalid %s '%s': expected a time such as 2026-11-22T14:00:00Z".formatted(name, value),
-                    wrong);
+                    "invalid %s '%s': expected a time such as 2026-11-22T14:00:00Z"
+                            .formatted(name, value),
+                    invalid);
         }
     }
 
-    long number(String name, long without) {
+    long number(String name, long defaultValue) {
         var value = parameters.get(name);
         try {
-            return value == null ? without : Long.parseLong(value);
-        } catch (NumberFormatException wrong) {
+            return value == null ? defaultValue : Long.parseLong(value);
+        } catch (NumberFormatException invalid) {
             throw new IllegalArgumentException(
-                    "invalid %s '%s': expected a number".formatted(name, value), wrong);
+                    "invalid %s '%s': expected a number".formatted(name, value), invalid);
         }
     }
 
-    boolean choice(String name, boolean without) {
+    boolean flag(String name, boolean defaultValue) {
         return switch (parameters.get(name)) {
-            case null -> without;
+            case null -> defaultValue;
             case "true" -> true;
             case "false" -> false;
             case String other ->

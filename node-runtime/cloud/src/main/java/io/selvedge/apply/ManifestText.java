@@ -3,8 +3,8 @@
 package io.selvedge.apply;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.directory.FolderSnapshot;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -18,22 +18,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The source text of a manifest file. Supports removing or replacing single objects while preserving the rest of the text.
+ * The source text of a manifest file. Supports removing or replacing single objects while
+ * preserving the rest of the text.
  */
 public record ManifestText(String file, String text) {
 
     /**
-     * Returns the text of a file in the snapshot. A file that is not valid UTF-8 is treated as empty.
+     * Returns the text of a file in the snapshot. A file that is not valid UTF-8 is treated as
+     * empty.
      */
-    public static ManifestText of(FolderSnapshot.Whole folder, String file) {
+    public static ManifestText of(DirectorySnapshot.Whole directory, String file) {
         try {
-            return new ManifestText(file, folder.text(file));
+            return new ManifestText(file, directory.text(file));
         } catch (CharacterCodingException notText) {
             return new ManifestText(file, "");
         }
     }
 
-    public Declared.Whole read() {
+    public DeclaredObjects.Snapshot read() {
         return ManifestReader.read(file, text);
     }
 
@@ -41,9 +43,7 @@ public record ManifestText(String file, String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /**
-     * Returns a copy without the YAML document or List item that contains the given line.
-     */
+    /** Returns a copy without the YAML document or List item that contains the given line. */
     public ManifestText without(int line) {
         return without(List.of(line));
     }
@@ -52,8 +52,8 @@ public record ManifestText(String file, String text) {
         var rest = text;
         int cut = text.length();
         for (int line : new TreeSet<>(lines).reversed()) {
-            if (ObjectSpan.offset(text, line) < cut) {
-                var span = ObjectSpan.toCut(rest, line);
+            if (YamlObjectSpan.offset(text, line) < cut) {
+                var span = YamlObjectSpan.forRemoval(rest, line);
                 cut = span.from();
                 rest = rest.substring(0, cut) + rest.substring(span.to());
             }
@@ -62,25 +62,28 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Returns a copy in which the object at {@code line} is replaced by the object at {@code otherLine} of another manifest. Comments above the old object are kept unless the new object has its own.
+     * Returns a copy in which the object at {@code line} is replaced by the object at {@code
+     * otherLine} of another manifest. Comments above the old object are kept unless the new object
+     * has its own.
      */
     ManifestText with(int line, ManifestText other, int otherLine) {
-        var span = ObjectSpan.of(text, line);
-        var former = span.read(text);
-        var news = body(ObjectSpan.of(other.text, otherLine).read(other.text));
-        var mark = former.startsWith("---") ? "---\n" : "";
-        var comments = comments(news).isEmpty() ? comments(body(former)) : "";
-        var end = news.endsWith("\n") ? "" : "\n";
-        return new ManifestText(file, span.write(text, mark + comments + news + end));
+        var span = YamlObjectSpan.of(text, line);
+        var previous = span.read(text);
+        var replacement = body(YamlObjectSpan.of(other.text, otherLine).read(other.text));
+        var mark = previous.startsWith("---") ? "---\n" : "";
+        var comments = comments(replacement).isEmpty() ? comments(body(previous)) : "";
+        var end = replacement.endsWith("\n") ? "" : "\n";
+        return new ManifestText(file, span.write(text, mark + comments + replacement + end));
     }
 
     /**
-     * Returns the line of each object by key: its first line, or the line of the error if the object is invalid. The empty key represents objects that could not be identified.
+     * Returns the line of each object by key: its first line, or the line of the error if the
+     * object is invalid. The empty key represents objects that could not be identified.
      */
     SortedMap<String, Integer> lines() {
         var read = read();
         var lines = new TreeMap<String, Integer>();
-        read.declarations().forEach(each -> lines.putIfAbsent(each.key(), each.place().line()));
+        read.declarations().forEach(each -> lines.putIfAbsent(each.key(), each.location().line()));
         read.rejections().forEach(each -> lines.putIfAbsent(each.key(), each.error().line()));
         return lines;
     }
@@ -90,36 +93,38 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Returns whether this manifest has at least one object, and all its objects can be identified and have one of the given keys.
+     * Returns whether this manifest has at least one object, and all its objects can be identified
+     * and have one of the given keys.
      */
-    boolean hasNoneBut(Set<String> others) {
+    boolean containsOnly(Set<String> allowedKeys) {
         var keys = keys();
-        return !keys.isEmpty() && !keys.contains("") && others.containsAll(keys);
+        return !keys.isEmpty() && !keys.contains("") && allowedKeys.containsAll(keys);
     }
 
     /**
-     * Returns the declared objects and the keys of the invalid objects, excluding the given keys. Used to verify that an edit left the other objects unchanged.
+     * Returns the declared objects and the keys of the invalid objects, excluding the given keys.
+     * Used to verify that an edit left the other objects unchanged.
      */
-    List<Object> saysBut(Set<String> keys) {
+    List<Object> contentExcept(Set<String> keys) {
         var read = read();
         return Stream.<Object>concat(
                         read.declarations().stream()
                                 .filter(each -> !keys.contains(each.key()))
-                                .map(ManifestText::said),
+                                .map(ManifestText::keyAndContent),
                         read.rejections().stream()
-                                .map(Declared.Rejection::key)
+                                .map(DeclaredObjects.Rejection::key)
                                 .filter(each -> !keys.contains(each)))
                 .toList();
     }
 
-    private static Object said(Declaration object) {
+    private static Object keyAndContent(Declaration object) {
         return List.of(object.key(), object.content());
     }
 
     /**
      * Returns whether this manifest declares the object exactly once and with identical content.
      */
-    boolean says(Declaration object) {
+    boolean declares(Declaration object) {
         var same =
                 read().declarations().stream()
                         .filter(each -> each.key().equals(object.key()))
@@ -127,16 +132,12 @@ public record ManifestText(String file, String text) {
         return same.size() == 1 && same.getFirst().content().equals(object.content());
     }
 
-    /**
-     * Returns a YAML document without its leading {@code ---} marker.
-     */
+    /** Returns a YAML document without its leading {@code ---} marker. */
     private static String body(String document) {
         return document.replaceFirst("\\A---[ \\t]*\\R?", "");
     }
 
-    /**
-     * Returns the comment lines and blank lines at the start of a document.
-     */
+    /** Returns the comment lines and blank lines at the start of a document. */
     private static String comments(String document) {
         return document.lines()
                 .takeWhile(line -> line.isBlank() || line.startsWith("#"))

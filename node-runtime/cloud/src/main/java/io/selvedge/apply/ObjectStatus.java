@@ -3,9 +3,9 @@
 package io.selvedge.apply;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.manifest.ManifestWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,27 +15,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object in the authority's manifests, with its acceptance status and the version that is in effect.
+ * An object in the authority's manifests, with its acceptance status and the version that is in
+ * effect.
+ *
  * @param line the line of the object in its file, or 0 if the file no longer declares it
- * @param counts the version in effect, or null if no version of the object was accepted
+ * @param effective the version in effect, or null if no version of the object was accepted
  */
 public record ObjectStatus(
         String kind,
         String name,
         String file,
         int line,
-        Standing standing,
-        @Nullable Declaration counts) {
-    /**
-     * Indicates whether the authority accepted the object as it is currently written.
-     */
-    public enum Standing {
-        COUNTS,
-        /**
-         * The object is currently invalid, and its last valid version stays in effect.
-         */
-        AS_BEFORE,
-        REFUSED;
+        Acceptance acceptance,
+        @Nullable Declaration effective) {
+    /** Indicates whether the authority accepted the object as it is currently written. */
+    public enum Acceptance {
+        ACCEPTED,
+        /** The object is currently invalid, and its last valid version stays in effect. */
+        LAST_GOOD,
+        REJECTED;
 
         @Override
         public String toString() {
@@ -43,34 +41,32 @@ public record ObjectStatus(
         }
     }
 
-    /**
-     * Returns the status of all objects, sorted by kind and name.
-     */
-    public static List<ObjectStatus> of(ManifestLocation place) {
-        var manifests = place.manifests();
-        if (!(manifests.declared() instanceof Declared.Whole whole)) {
+    /** Returns the status of all objects, sorted by kind and name. */
+    public static List<ObjectStatus> of(ManifestLocation location) {
+        var manifests = location.manifests();
+        if (!(manifests.declared() instanceof DeclaredObjects.Snapshot whole)) {
             return List.of();
         }
         var good =
-                place.standing().look(manifests.name(), whole)
-                                instanceof IntentResult.Loaded(_, _, var counting)
-                        ? counting
-                        : LastGood.NOTHING;
+                location.effectiveIntent().preview(manifests.name(), whole)
+                                instanceof IntentResult.Loaded(_, _, var inEffect)
+                        ? inEffect
+                        : LastGoodObjects.EMPTY;
         var objects = new TreeMap<String, ObjectStatus>();
         good.objects()
-                .forEach(
-                        (key, kept) -> objects.put(key, asBefore(kept.declaration(), kept.file())));
+                .forEach((key, kept) ->
+                        objects.put(key, fromLastGood(kept.declaration(), kept.file())));
         for (var declared : whole.declarations()) {
             if (declared instanceof Declaration.OfLab) {
                 continue;
             }
             var kept = good.objects().get(declared.key());
-            boolean counts =
+            boolean accepted =
                     kept != null && kept.declaration().content().equals(declared.content());
             objects.merge(
                     declared.key(),
-                    stated(declared, counts, kept == null ? null : kept.declaration()),
-                    (one, other) -> one.standing() == Standing.COUNTS ? one : other);
+                    fromDeclaration(declared, accepted, kept == null ? null : kept.declaration()),
+                    (one, other) -> one.acceptance() == Acceptance.ACCEPTED ? one : other);
         }
         for (var rejection : whole.rejections()) {
             var error = rejection.error();
@@ -86,59 +82,59 @@ public record ObjectStatus(
                                         name(key),
                                         error.file(),
                                         error.line(),
-                                        Standing.REFUSED,
+                                        Acceptance.REJECTED,
                                         null));
             }
         }
         return new ArrayList<>(objects.values());
     }
 
-    private static ObjectStatus asBefore(Declaration last, String file) {
+    private static ObjectStatus fromLastGood(Declaration last, String file) {
         return new ObjectStatus(
-                kind(last.title()), name(last.title()), file, 0, Standing.AS_BEFORE, last);
+                kind(last.title()), name(last.title()), file, 0, Acceptance.LAST_GOOD, last);
     }
 
-    private static ObjectStatus stated(
-            Declaration declared, boolean counts, @Nullable Declaration last) {
-        var place = declared.place();
+    private static ObjectStatus fromDeclaration(
+            Declaration declared, boolean accepted, @Nullable Declaration last) {
+        var location = declared.location();
         return new ObjectStatus(
                 kind(declared.title()),
                 name(declared.title()),
-                place.file(),
-                place.line(),
-                counts ? Standing.COUNTS : last == null ? Standing.REFUSED : Standing.AS_BEFORE,
-                counts ? declared : last);
+                location.file(),
+                location.line(),
+                accepted
+                        ? Acceptance.ACCEPTED
+                        : last == null ? Acceptance.REJECTED : Acceptance.LAST_GOOD,
+                accepted ? declared : last);
     }
 
     private ObjectStatus at(int otherLine) {
-        return new ObjectStatus(kind, name, file, otherLine, standing, counts);
+        return new ObjectStatus(kind, name, file, otherLine, acceptance, effective);
     }
 
     /**
-     * Returns whether this object has the given kind and, unless {@code name} is null, the given name.
+     * Returns whether this object has the given kind and, unless {@code name} is null, the given
+     * name.
      */
-    public boolean isMeant(String kind, @Nullable String name) {
-        return this.kind.equals(Removal.kind(kind)) && (name == null || this.name.equals(name));
+    public boolean matches(String kind, @Nullable String name) {
+        return this.kind.equals(ManifestRemoval.kind(kind))
+                && (name == null || this.name.equals(name));
     }
 
-    /**
-     * Returns the version in effect as manifest fields, or null if no version is in effect.
-     */
+    /** Returns the version in effect as manifest fields, or null if no version is in effect. */
     public @Nullable Map<String, Object> manifest() {
-        return counts == null ? null : ManifestWriter.write(counts);
+        return effective == null ? null : ManifestWriter.write(effective);
     }
 
-    /**
-     * Returns the versions in effect of the given objects as YAML manifests.
-     */
+    /** Returns the versions in effect of the given objects as YAML manifests. */
     public static String manifests(List<ObjectStatus> objects) {
-        var counting = new ArrayList<Declaration>();
+        var inEffect = new ArrayList<Declaration>();
         for (var object : objects) {
-            if (object.counts() != null) {
-                counting.add(object.counts());
+            if (object.effective() != null) {
+                inEffect.add(object.effective());
             }
         }
-        return ManifestWriter.text(counting);
+        return ManifestWriter.text(inEffect);
     }
 
     private static String kind(String title) {

@@ -12,25 +12,28 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Persists the names of the nodes that have not yet confirmed a change. Repeating the command makes no new change, so it uses this list to find the nodes to wait for.
+ * Persists the names of the nodes that have not yet confirmed a change. Repeating the command makes
+ * no new change, so it uses this list to find the nodes to wait for.
+ *
  * @param file the file that stores one node name per line
  */
 record PendingNodes(Path file) {
-    private static final int LENGTH_MAX = 4 << 20;
+    private static final int MAX_FILE_BYTES = 4 << 20;
 
     SortedSet<String> nodes() throws IOException {
         return Files.exists(file)
-                ? new TreeSet<>(BoundedFile.beginning(file, LENGTH_MAX).lines().toList())
+                ? new TreeSet<>(BoundedFile.head(file, MAX_FILE_BYTES).lines().toList())
                 : new TreeSet<>();
     }
 
     /**
-     * Updates the list: removes the nodes that were checked, then adds those that are still pending.
+     * Updates the list: removes the nodes that were checked, then adds those that are still
+     * pending.
      */
-    void keep(Collection<String> asked, Collection<String> behind) throws IOException {
+    void update(Collection<String> checked, Collection<String> pending) throws IOException {
         var nodes = nodes();
-        nodes.removeAll(asked);
-        nodes.addAll(behind);
+        nodes.removeAll(checked);
+        nodes.addAll(pending);
         AtomicFile.writeSecret(file, String.join("\n", nodes));
     }
 }

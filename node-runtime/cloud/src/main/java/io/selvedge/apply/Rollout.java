@@ -20,46 +20,54 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a change to the authority's manifests, and waits until the authority has accepted it and all affected nodes have applied it. Rolls the change back if the authority rejects it.
+ * Writes a change to the authority's manifests, and waits until the authority has accepted it and
+ * all affected nodes have applied it. Rolls the change back if the authority rejects it.
  */
 public final class Rollout {
-    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /**
-     * The number of consecutive polls that must find all nodes up to date. The first poll may run before the nodes have received the change.
+     * The number of consecutive polls that must find all nodes up to date. The first poll may run
+     * before the nodes have received the change.
      */
-    private static final int LOOKS = 2;
+    private static final int REQUIRED_GOOD_POLLS = 2;
 
-    private static final int NAMED_MAX = 10;
+    private static final int MAX_LISTED_NODES = 10;
 
-    private final RolloutObserver onlooker;
-    private final Duration patience;
-    private final Duration look;
+    private final RolloutObserver observer;
+    private final Duration timeout;
+    private final Duration pollInterval;
     private final PrintWriter progress;
-    private String said = "";
+    private String lastProgress = "";
 
     /**
      * Creates a rollout.
-     * @param patience the longest time to wait; zero means do not wait
+     *
+     * @param timeout the longest time to wait; zero means do not wait
      * @param progress receives a line whenever the progress changes
      */
-    public Rollout(RolloutObserver onlooker, Duration patience, PrintWriter progress) {
-        this(onlooker, patience, progress, LOOK);
+    public Rollout(RolloutObserver observer, Duration timeout, PrintWriter progress) {
+        this(observer, timeout, progress, POLL_INTERVAL);
     }
 
-    Rollout(RolloutObserver onlooker, Duration patience, PrintWriter progress, Duration look) {
-        this.onlooker = onlooker;
-        this.patience = patience;
+    Rollout(
+            RolloutObserver observer,
+            Duration timeout,
+            PrintWriter progress,
+            Duration pollInterval) {
+        this.observer = observer;
+        this.timeout = timeout;
         this.progress = progress;
-        this.look = look;
+        this.pollInterval = pollInterval;
     }
 
     /**
      * The result of a rollout.
+     *
      * @param change the ID of the new desired state
      * @param problems the new problems that the authority reports after the change
      */
-    public record Outcome(String change, String says, List<String> problems) {
+    public record Outcome(String change, String message, List<String> problems) {
         public Outcome {
             problems = List.copyOf(problems);
         }
@@ -67,127 +75,138 @@ public final class Rollout {
 
     /**
      * Writes the change and blocks until the affected nodes have applied it.
+     *
      * @throws CommandException if the change is rejected or the timeout expires
      */
-    public Outcome make(ProposedChange draft) throws IOException, InterruptedException {
-        var wanted = IntentHash.of(draft.wanted().good());
+    public Outcome apply(ProposedChange proposal) throws IOException, InterruptedException {
+        var changeId = IntentHash.of(proposal.desired().good());
 
-        var forecast = draft.forecast();
+        var forecast = proposal.forecast();
         Set<String> known =
-                patience.isPositive() ? Set.copyOf(onlooker.status().texts("problems")) : Set.of();
-        var awaited = new PendingNodes(draft.place().folders().awaited());
-        var concerned =
-                forecast.concerned().isEmpty() && draft.edits().isEmpty()
-                        ? awaited.nodes()
-                        : forecast.concerned();
-        concerned.retainAll(
-                draft.place().registered().without(draft.wanted().intent()).nodes().keySet());
-        var behindBefore = awaited.nodes();
-        awaited.keep(concerned, concerned);
-        draft.make();
-        if (!patience.isPositive()) {
+                timeout.isPositive() ? Set.copyOf(observer.status().texts("problems")) : Set.of();
+        var pendingNodes = new PendingNodes(proposal.location().directories().pendingNodes());
+        var affected =
+                forecast.affectedNodes().isEmpty() && proposal.edits().isEmpty()
+                        ? pendingNodes.nodes()
+                        : forecast.affectedNodes();
+        affected.retainAll(
+                proposal.location()
+                        .registered()
+                        .withoutRevoked(proposal.desired().intent())
+                        .nodes()
+                        .keySet());
+        var pendingBefore = pendingNodes.nodes();
+        pendingNodes.update(affected, affected);
+        proposal.write();
+        if (!timeout.isPositive()) {
             return new Outcome(
-                    wanted, "the manifests were written; did not wait for nodes to apply them", List.of());
+                    changeId,
+                    "the manifests were written; did not wait for nodes to apply them",
+                    List.of());
         }
-        long deadline = System.nanoTime() + patience.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         List<String> problems;
         try {
-            problems = awaitAuthority(draft, wanted, known, deadline);
+            problems = awaitAuthority(proposal, changeId, known, deadline);
         } catch (CommandException failed) {
             if (failed.code() == ExitCode.REFUSED) {
-                awaited.keep(concerned, behindBefore);
+                pendingNodes.update(affected, pendingBefore);
             }
             throw failed;
         }
-        awaitNodes(concerned, awaited, wanted, deadline);
-        int nodes = concerned.size();
+        awaitNodes(affected, pendingNodes, changeId, deadline);
+        int nodes = affected.size();
         return new Outcome(
-                wanted,
-                forecast.sums()
+                changeId,
+                forecast.summary()
                         + (nodes == 0 ? "" : "; applied on all %d affected nodes".formatted(nodes)),
                 problems);
     }
 
     /**
-     * Waits until the authority has accepted the change, and returns the problems that it did not report before.
+     * Waits until the authority has accepted the change, and returns the problems that it did not
+     * report before.
      */
     private List<String> awaitAuthority(
-            ProposedChange draft, String wanted, Set<String> known, long deadline)
+            ProposedChange proposal, String changeId, Set<String> known, long deadline)
             throws IOException, InterruptedException {
         progress("waiting for the authority to accept the change");
         while (true) {
-            var status = ask(onlooker::status);
-            var news = new ArrayList<>(status.texts("problems"));
-            news.removeIf(known::contains);
-            if (status.text("desired").equals(wanted)) {
-                return news;
+            var status = ask(observer::status);
+            var newProblems = new ArrayList<>(status.texts("problems"));
+            newProblems.removeIf(known::contains);
+            if (status.text("desired").equals(changeId)) {
+                return newProblems;
             }
-            if (news.stream().anyMatch(draft::isBlamed)) {
-                draft.undo();
+            if (newProblems.stream().anyMatch(proposal::isCauseOf)) {
+                proposal.undo();
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "the authority rejected the change, so it was rolled back: " + String.join("; ", news));
+                        "the authority rejected the change, so it was rolled back: "
+                                + String.join("; ", newProblems));
             }
             if (System.nanoTime() > deadline) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        ("the manifests were written, but the authority has not" + " accepted them after %d s%s; for details, run: selvedge" + " status")
+                        ("the manifests were written, but the authority has not"
+                                        + " accepted them after %d s%s; for details, run: selvedge"
+                                        + " status")
                                 .formatted(
-                                        patience.toSeconds(),
-                                        news.isEmpty() ? "" : ": " + String.join("; ", news)));
+                                        timeout.toSeconds(),
+                                        newProblems.isEmpty()
+                                                ? ""
+                                                : ": " + String.join("; ", newProblems)));
             }
-            Thread.sleep(look);
+            Thread.sleep(pollInterval);
         }
     }
 
     private void awaitNodes(
-            SortedSet<String> concerned, PendingNodes awaited, String wanted, long deadline)
+            SortedSet<String> affected, PendingNodes pendingNodes, String changeId, long deadline)
             throws IOException, InterruptedException {
-        int well = 0;
-        while (!concerned.isEmpty()) {
-            var behind = behind(concerned, ask(onlooker::checks));
-            well = behind.isEmpty() ? well + 1 : 0;
-            if (well == LOOKS) {
-                awaited.keep(concerned, Set.of());
+        int goodPolls = 0;
+        while (!affected.isEmpty()) {
+            var lagging = lagging(affected, ask(observer::checks));
+            goodPolls = lagging.isEmpty() ? goodPolls + 1 : 0;
+            if (goodPolls == REQUIRED_GOOD_POLLS) {
+                pendingNodes.update(affected, Set.of());
                 return;
             }
-            if (!behind.isEmpty()) {
+            if (!lagging.isEmpty()) {
                 var done =
                         "%d of %d nodes have applied the change"
-                                .formatted(concerned.size() - behind.size(), concerned.size());
+                                .formatted(affected.size() - lagging.size(), affected.size());
                 if (System.nanoTime() > deadline) {
-                    awaited.keep(concerned, behind.keySet());
+                    pendingNodes.update(affected, lagging.keySet());
                     throw new CommandException(
                             ExitCode.FAILED,
-                            ("the authority accepted the change, but after %d s only" + " %s; pending: %s; for details, run: selvedge" + " convergence %s")
+                            ("the authority accepted the change, but after %d s only"
+                                            + " %s; pending: %s; for details, run: selvedge"
+                                            + " convergence %s")
                                     .formatted(
-                                            patience.toSeconds(),
+                                            timeout.toSeconds(),
                                             done,
-                                            listed(behind, true),
-                                            wanted));
+                                            listed(lagging, true),
+                                            changeId));
                 }
-                progress(done + "; waiting for " + listed(behind, false));
+                progress(done + "; waiting for " + listed(lagging, false));
             }
-            Thread.sleep(look);
+            Thread.sleep(pollInterval);
         }
     }
 
-    /**
-     * Returns the affected nodes that are out of date or unhealthy, each with the reason.
-     */
-    private static SortedMap<String, String> behind(SortedSet<String> concerned, JsonView checks) {
-        var behind = new TreeMap<String, String>();
-        concerned.forEach(node -> behind.put(node, "no status reported"));
+    /** Returns the affected nodes that are out of date or unhealthy, each with the reason. */
+    private static SortedMap<String, String> lagging(SortedSet<String> affected, JsonView checks) {
+        var lagging = new TreeMap<String, String>();
+        affected.forEach(node -> lagging.put(node, "no status reported"));
         for (var node : checks.objects("nodes")) {
-            behind.computeIfPresent(node.text("node"), (_, _) -> fault(node));
+            lagging.computeIfPresent(node.text("node"), (_, _) -> pendingReason(node));
         }
-        return behind;
+        return lagging;
     }
 
-    /**
-     * Returns the reason why a node is not ready, or null if it is up to date and healthy.
-     */
-    private static @Nullable String fault(JsonView node) {
+    /** Returns the reason why a node is not ready, or null if it is up to date and healthy. */
+    private static @Nullable String pendingReason(JsonView node) {
         var problem = node.text("problem");
         if (!problem.isEmpty()) {
             return problem;
@@ -198,42 +217,41 @@ public final class Rollout {
         return node.text("health").equals("healthy") ? null : node.text("health");
     }
 
-    private static String listed(SortedMap<String, String> behind, boolean why) {
+    private static String listed(SortedMap<String, String> lagging, boolean withReasons) {
         var names =
-                behind.entrySet().stream()
-                        .limit(NAMED_MAX)
+                lagging.entrySet().stream()
+                        .limit(MAX_LISTED_NODES)
                         .map(each ->
-                                why
+                                withReasons
                                         ? "%s (%s)".formatted(each.getKey(), each.getValue())
                                         : each.getKey())
                         .collect(Collectors.joining(", "));
-        int more = behind.size() - NAMED_MAX;
+        int more = lagging.size() - MAX_LISTED_NODES;
         return more > 0 ? "%s and %d more".formatted(names, more) : names;
     }
 
-/**
-     * A query to the cloud node.
-     */
-    private interface Question {
+    /** A query to the cloud node. */
+    private interface Query {
         JsonView ask() throws IOException;
     }
 
     /**
-     * Runs a query and returns an empty response if it fails, because the node may just be busy applying the change.
+     * Runs a query and returns an empty response if it fails, because the node may just be busy
+     * applying the change.
      */
-    private static JsonView ask(Question question) {
+    private static JsonView ask(Query query) {
         try {
-            return question.ask();
-        } catch (IOException | CommandException nobody) {
+            return query.ask();
+        } catch (IOException | CommandException unreachable) {
             return new JsonView(Map.of());
         }
     }
 
-    private void progress(String says) {
-        if (!says.equals(said)) {
-            progress.println(says);
+    private void progress(String message) {
+        if (!message.equals(lastProgress)) {
+            progress.println(message);
             progress.flush();
-            said = says;
+            lastProgress = message;
         }
     }
 }

@@ -2,39 +2,35 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.cli.node.NodeSocket;
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.JsonView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 
-/**
- * Reports the progress of a rollout, as seen by the cloud node that reads the manifests.
- */
+/** Reports the progress of a rollout, as seen by the cloud node that reads the manifests. */
 public interface RolloutObserver {
     /**
-     * Returns the response of {@code /v1/status}, which includes the ID of the desired state and its problems.
+     * Returns the response of {@code /v1/status}, which includes the ID of the desired state and
+     * its problems.
      */
     JsonView status() throws IOException;
 
-    /**
-     * Returns the health of all nodes, as reported by the {@code checks} query.
-     */
+    /** Returns the health of all nodes, as reported by the {@code checks} query. */
     JsonView checks() throws IOException;
 
-    /**
-     * Returns an observer that queries a cloud node through its Unix socket.
-     */
+    /** Returns an observer that queries a cloud node through its Unix socket. */
     static RolloutObserver on(Path socket) {
         return new RolloutObserver() {
             @Override
             public JsonView status() throws IOException {
-                return new JsonView(NodeSocket.line(socket, "GET /v1/status"));
+                return new JsonView(NodeSocketClient.line(socket, "GET /v1/status"));
             }
 
             @Override
             public JsonView checks() throws IOException {
-                return new JsonView(NodeSocket.ask(socket, "checks", new LinkedHashMap<>()));
+                return new JsonView(
+                        NodeSocketClient.query(socket, "checks", new LinkedHashMap<>()));
             }
         };
     }

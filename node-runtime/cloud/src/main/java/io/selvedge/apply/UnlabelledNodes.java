@@ -11,24 +11,26 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Warns about nodes that have no edge or connector label. Such nodes are treated as cloud nodes, like ordinary Kubernetes nodes, which may be unintended.
+ * Warns about nodes that have no edge or connector label. Such nodes are treated as cloud nodes,
+ * like ordinary Kubernetes nodes, which may be unintended.
  */
 final class UnlabelledNodes {
-    private static final int NAMED_MAX = 10;
+    private static final int MAX_LISTED_NODES = 10;
 
     private UnlabelledNodes() {}
 
     /**
-     * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if there are none.
+     * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if
+     * there are none.
      */
-    static List<String> said(Collection<NodeIntent> before, Collection<NodeIntent> then) {
-        var names = names(then);
+    static List<String> warnings(Collection<NodeIntent> before, Collection<NodeIntent> after) {
+        var names = names(after);
         names.removeAll(names(before));
         if (names.isEmpty()) {
             return List.of();
         }
-        var listed = String.join(", ", names.stream().limit(NAMED_MAX).toList());
-        int more = names.size() - NAMED_MAX;
+        var listed = String.join(", ", names.stream().limit(MAX_LISTED_NODES).toList());
+        int more = names.size() - MAX_LISTED_NODES;
         return List.of(
                 "these nodes have no %s label and are treated as cloud nodes: %s%s"
                         .formatted(

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Applies changes to the authority's manifests. {@link io.selvedge.apply.ProposedChange} validates a change before anything is written. {@link io.selvedge.apply.Rollout} writes the change and waits until the nodes have applied it.
+ * Applies changes to the authority's manifests. {@link io.selvedge.apply.ProposedChange} validates
+ * a change before anything is written. {@link io.selvedge.apply.Rollout} writes the change and
+ * waits until the nodes have applied it.
  */
 @NullMarked
 package io.selvedge.apply;

@@ -4,7 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.JdbcAuditTrail;
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
@@ -13,14 +13,14 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
 import io.selvedge.api.LiveStatus;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.Bootstrap;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.KubernetesStatus;
 import io.selvedge.membership.ClusterComponent;
-import io.selvedge.membership.CurrentTls;
+import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -51,56 +51,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a cloud node's share of the authority: the journal and the entities that are hosted on this node. On the node that reads the manifests, it also runs the {@link IntentController}. Only cloud nodes load this class.
+ * Runs a cloud node's share of the authority: the journal and the entities that are hosted on this
+ * node. On the node that reads the manifests, it also runs the {@link IntentController}. Only cloud
+ * nodes load this class.
  */
 public final class CloudAuthority implements NodeAuthority {
     private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
 
     private final Journal journal;
     private final ShardedEntities entities;
-    private final ClusterComponent tenant;
+    private final ClusterComponent component;
     private final AuditApi audit;
-    private final @Nullable IntentController feed;
-    private final List<Thread> chores = new CopyOnWriteArrayList<>();
+    private final @Nullable IntentController controller;
+    private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
 
     private CloudAuthority(
             Journal journal,
             ShardedEntities entities,
-            ClusterComponent tenant,
+            ClusterComponent component,
             AuditApi audit,
-            @Nullable IntentController feed) {
+            @Nullable IntentController controller) {
         this.journal = journal;
         this.entities = entities;
-        this.tenant = tenant;
+        this.component = component;
         this.audit = audit;
-        this.feed = feed;
+        this.controller = controller;
     }
 
     /**
      * The parameters for opening an authority.
+     *
      * @param cloudNodes the names of all cloud nodes, including this one
-     * @param key the file with the authority's record signing key, which only its owner may be able to read
-     * @param folders the authority's directories, or null if this node does not read manifests
+     * @param key the file with the authority's record signing key, which only its owner may be able
+     *     to read
+     * @param directories the authority's directories, or null if this node does not read manifests
      */
-    public record Parts(
+    public record Parameters(
             String cluster,
             String node,
             SortedSet<String> cloudNodes,
             Path key,
             JournalSettings journal,
             Api api,
-            @Nullable AuthorityFolders folders,
+            @Nullable AuthorityDirectories directories,
             CloudPeers peers) {
-        /**
-         * Creates the parameters for a fabric with a single cloud node.
-         */
-        public Parts(
+        /** Creates the parameters for a fabric with a single cloud node. */
+        public Parameters(
                 String cluster,
                 String node,
                 Path key,
                 JournalSettings journal,
                 Api api,
-                @Nullable AuthorityFolders folders) {
+                @Nullable AuthorityDirectories directories) {
             this(
                     cluster,
                     node,
@@ -108,146 +110,166 @@ public final class CloudAuthority implements NodeAuthority {
                     key,
                     journal,
                     api,
-                    folders,
+                    directories,
                     CloudPeers.of(List.of()));
         }
     }
 
     /**
      * The listen address and callbacks of this node's HTTPS API.
-     * @param mayAsk authorizes a client certificate issued by the fabric's CA; must be thread-safe
-     * @param seen supplies the time of each node's last response to this node, by node name; must be thread-safe
-     * @param inquiry handles diagnostic queries, as described in {@link AuditApi}
-     * @param wishes is notified of changes to the desired state, which diagnostic queries may refer to
+     *
+     * @param isAuthorized authorizes a client certificate issued by the fabric's CA; must be
+     *     thread-safe
+     * @param lastSeen supplies the time of each node's last response to this node, by node name;
+     *     must be thread-safe
+     * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
+     * @param intentListener is notified of changes to the desired state, which diagnostic queries
+     *     may refer to
      */
     public record Api(
             IpAddress address,
             int port,
             TlsStores stores,
-            Predicate<X509Certificate> mayAsk,
-            Supplier<Map<String, Instant>> seen,
-            Function<DiagnosticsRequest, String> inquiry,
-            Wishes wishes) {}
+            Predicate<X509Certificate> isAuthorized,
+            Supplier<Map<String, Instant>> lastSeen,
+            Function<DiagnosticsRequest, String> diagnostics,
+            IntentListener intentListener) {}
 
     /**
      * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
-     * @param held looks up the authority's records in the local node agent
+     *
+     * @param lookup looks up the authority's records in the local node agent
      * @param publish receives the records that local entities publish; must not block
-     * @throws IOException if the authority cannot start; the message suggests a fix, and a later attempt may succeed
+     * @throws IOException if the authority cannot start; the message suggests a fix, and a later
+     *     attempt may succeed
      */
     public static CloudAuthority open(
-            Parts parts, RecordLookup held, Consumer<List<SignedRecord>> publish)
+            Parameters parameters, RecordLookup lookup, Consumer<List<SignedRecord>> publish)
             throws IOException {
-        return open(parts, held, publish, ObjectListener.NOBODY);
+        return open(parameters, lookup, publish, ObjectListener.NONE);
     }
 
     /**
-     * Opens the authority like the other overload, and also passes the watched Kubernetes objects to a listener.
+     * Opens the authority like the other overload, and also passes the watched Kubernetes objects
+     * to a listener.
      */
     public static CloudAuthority open(
-            Parts parts,
-            RecordLookup held,
+            Parameters parameters,
+            RecordLookup lookup,
             Consumer<List<SignedRecord>> publish,
             ObjectListener objects)
             throws IOException {
         var signer =
                 RecordKeyFile.read(
-                        parts.key(), "copy the authority's signing key to this path on every cloud node");
-        var cores = new EntityCores(parts.cluster(), signer);
-        var claim = new JournalModeCheck(parts.cluster(), parts.node(), parts.cloudNodes());
-        var api = parts.api();
-        var tls = new CurrentTls(api.stores());
+                        parameters.key(),
+                        "copy the authority's signing key to this path on every cloud node");
+        var cores = new EntityFactory(parameters.cluster(), signer);
+        var modeCheck =
+                new JournalModeCheck(
+                        parameters.cluster(), parameters.node(), parameters.cloudNodes());
+        var api = parameters.api();
+        var tls = new ReloadingTlsContext(api.stores());
         try {
-            var journal = Journal.open(parts.journal(), claim);
-            var gathered = new RecordBatcher();
-            gathered.tell(publish);
-            var entities = new ShardedEntities(journal, cores, gathered::add);
-            var told = new AtomicReference<>(IntentController.Told.NOTHING);
+            var journal = Journal.open(parameters.journal(), modeCheck);
+            var batcher = new RecordBatcher();
+            batcher.addListener(publish);
+            var entities = new ShardedEntities(journal, cores, batcher::add);
+            var progress = new AtomicReference<>(IntentController.Progress.NONE);
             var audit =
                     new AuditApi(
                             new JdbcAuditTrail(journal.reads()),
                             InstantSource.system(),
-                            () -> present(api.seen().get(), told.get()),
-                            api.inquiry());
-            var status = parts.folders() == null ? null : status(parts.folders(), api);
-            var feed =
-                    parts.folders() == null
+                            () -> liveStatus(api.lastSeen().get(), progress.get()),
+                            api.diagnostics());
+            var status =
+                    parameters.directories() == null ? null : status(parameters.directories(), api);
+            var controller =
+                    parameters.directories() == null
                             ? null
                             : IntentController.start(
-                                    parts.folders(),
+                                    parameters.directories(),
                                     cores,
                                     entities,
-                                    held,
+                                    lookup,
                                     status,
                                     objects,
                                     now -> {
-                                        told.set(now);
-                                        api.wishes().heard(now.coming(), now.done());
+                                        progress.set(now);
+                                        api.intentListener()
+                                                .onIntentChanged(
+                                                        now.pendingId(), now.deliveredId());
                                     });
-            if (feed != null) {
-                gathered.tell(feed::published);
+            if (controller != null) {
+                batcher.addListener(controller::onPublished);
             }
-            var tenant =
+            var component =
                     entities.sharding()
                             .and(
                                     new AuditProjections(
-                                            journal, () -> feed != null && feed.isBeginning()))
-                            .and(doors(parts, tls, audit, journal));
+                                            journal,
+                                            () -> controller != null && controller.isStarting()))
+                            .and(createEndpoints(parameters, tls, audit, journal));
             if (status != null) {
-                tenant = tenant.and(new SingletonRole("kubernetes-status", status::writes));
+                component = component.and(new SingletonRole("kubernetes-status", status::leader));
             }
-            return new CloudAuthority(journal, entities, tenant, audit, feed);
-        } catch (JournalException refused) {
-            throw new IOException(refused.getMessage(), refused);
+            return new CloudAuthority(journal, entities, component, audit, controller);
+        } catch (JournalException failure) {
+            throw new IOException(failure.getMessage(), failure);
         }
     }
 
-    /**
-     * Creates the component that serves the audit API and the Akka cluster bootstrap endpoint.
-     */
-    private static ClusterComponent doors(
-            Parts parts, CurrentTls tls, AuditApi audit, Journal journal) {
-        var api = parts.api();
+    /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
+    private static ClusterComponent createEndpoints(
+            Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
+        var api = parameters.api();
         var bootstrap =
                 new Bootstrap(
-                        new Bootstrap.Door(api.address(), api.port(), tls),
-                        parts.peers(),
+                        new Bootstrap.ManagementEndpoint(api.address(), api.port(), tls),
+                        parameters.peers(),
                         journal.membership()::claimForming);
         return new AuthorityApi(
-                        audit, bootstrap::routes, api.address(), api.port(), tls, api.mayAsk())
+                        audit,
+                        bootstrap::routes,
+                        api.address(),
+                        api.port(),
+                        tls,
+                        api.isAuthorized())
                 .and(bootstrap);
     }
 
     /**
-     * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes. Returns null otherwise.
+     * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes.
+     * Returns null otherwise.
      */
-    private static @Nullable KubernetesStatus status(AuthorityFolders folders, Api api) {
-        var cluster = folders.cluster();
+    private static @Nullable KubernetesStatus status(AuthorityDirectories directories, Api api) {
+        var cluster = directories.cluster();
         return cluster == null
                 ? null
                 : KubernetesStatus.start(
-                        cluster.access(), new KubernetesStatus.Nodes(api.inquiry(), api.seen()));
+                        cluster.access(),
+                        new KubernetesStatus.Nodes(api.diagnostics(), api.lastSeen()));
     }
 
-    private static LiveStatus present(Map<String, Instant> seen, IntentController.Told told) {
-        return new LiveStatus(seen, told.problems(), told.wanted());
+    private static LiveStatus liveStatus(
+            Map<String, Instant> lastSeen, IntentController.Progress progress) {
+        return new LiveStatus(lastSeen, progress.problems(), progress.manifestHash());
     }
 
     @Override
     public ReportSink reports() {
-        var sink = new EntitySink(entities, InstantSource.system());
+        var sink = new EntityReportSink(entities, InstantSource.system());
         // Reject reports during startup: tunnels may be waiting for the entities' first records,
         // whereas nodes resend their reports.
         return (node, message) ->
-                feed != null && feed.isBeginning()
+                controller != null && controller.isStarting()
                         ? CompletableFuture.failedFuture(
                                 new IllegalStateException("the authority is starting"))
-                        : sink.hand(node, message);
+                        : sink.submit(node, message);
     }
 
     @Override
-    public ClusterComponent tenant() {
-        return tenant;
+    public ClusterComponent component() {
+        return component;
     }
 
     @Override
@@ -256,32 +278,29 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     @Override
-    public Optional<String> absent(String name) {
-        return feed == null ? Optional.empty() : feed.absent(name);
+    public Optional<String> absenceReason(String name) {
+        return controller == null ? Optional.empty() : controller.absenceReason(name);
     }
 
     @Override
     public List<String> problems() {
-        return feed == null ? List.of() : feed.problems();
+        return controller == null ? List.of() : controller.problems();
     }
 
     /**
-     * Returns the intent in effect, or null if the manifests have not been read yet or this node does not read them.
+     * Returns the intent in effect, or null if the manifests have not been read yet or this node
+     * does not read them.
      */
-    public @Nullable Intent wanted() {
-        return feed == null ? null : feed.intent();
+    public @Nullable Intent intent() {
+        return controller == null ? null : controller.intent();
     }
 
-    /**
-     * Returns whether this cloud node is currently the one that writes status to Kubernetes.
-     */
-    public boolean isOnDuty() {
-        return feed != null && feed.isOnDuty();
+    /** Returns whether this cloud node is currently the one that writes status to Kubernetes. */
+    public boolean isStatusWriter() {
+        return controller != null && controller.isStatusWriter();
     }
 
-    /**
-     * Delegates to {@link Journal#closedFile}.
-     */
+    /** Delegates to {@link Journal#closedFile}. */
     public @Nullable Path closedFile() {
         return journal.closedFile();
     }
@@ -289,20 +308,20 @@ public final class CloudAuthority implements NodeAuthority {
     /**
      * Runs a background task on a virtual thread, which is interrupted when the authority closes.
      */
-    public void runs(String name, Runnable chore) {
-        chores.add(Thread.ofVirtual().name(name).start(chore));
+    public void runInBackground(String name, Runnable task) {
+        backgroundThreads.add(Thread.ofVirtual().name(name).start(task));
     }
 
     @Override
     public void close() {
-        chores.forEach(Thread::interrupt);
-        if (feed != null) {
-            feed.close();
+        backgroundThreads.forEach(Thread::interrupt);
+        if (controller != null) {
+            controller.close();
         }
         try {
             journal.close();
-        } catch (JournalException left) {
-            LOG.atDebug().setCause(left).log("failed to close the journal cleanly");
+        } catch (JournalException failure) {
+            LOG.atDebug().setCause(failure).log("failed to close the journal cleanly");
         }
     }
 }

@@ -2,22 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.actors.authority.EntityCores;
-import io.selvedge.actors.behavior.Entities;
+import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFields;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.LastGood;
-import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.intent.directory.FolderIntentSource;
-import io.selvedge.intent.directory.FolderWatch;
+import io.selvedge.intent.directory.DirectoryIntentSource;
+import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
@@ -45,136 +45,151 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconciles the authority's entities with the desired state, which comes from the manifests or a Kubernetes cluster and from the node registrations.
- * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve host names again. Runs a {@link JournalLossCheck} first. The work is done on a dedicated thread, which may block.
+ * Reconciles the authority's entities with the desired state, which comes from the manifests or a
+ * Kubernetes cluster and from the node registrations.
+ *
+ * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve
+ * host names again. Runs a {@link JournalLossCheck} first. The work is done on a dedicated thread,
+ * which may block.
  */
 final class IntentController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
-    private static final Duration BEAT = Duration.ofMinutes(1);
+    private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
     /**
-     * The longest time that other work is deferred while the first grants are issued. An overloaded host can take minutes.
+     * The longest time that other work is deferred while the first grants are issued. An overloaded
+     * host can take minutes.
      */
-    private static final Duration BEGINNING = Duration.ofMinutes(3);
+    private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
     /**
-     * The delay before a retry. It is short, because a failed attempt has already waited for a timeout and other work depends on this controller.
+     * The delay before a retry. It is short, because a failed attempt has already waited for a
+     * timeout and other work depends on this controller.
      */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
-     * The maximum number of manifest errors to report, because a large file may have errors on every line.
+     * The maximum number of manifest errors to report, because a large file may have errors on
+     * every line.
      */
-    private static final int ERRORS_MAX = 100;
+    private static final int MAX_REPORTED_ERRORS = 100;
 
-    private final EntityCores cores;
-    private final IntentReconciler feed;
-    private final JournalLossCheck readBack;
+    private final EntityFactory cores;
+    private final IntentReconciler reconciler;
+    private final JournalLossCheck lossCheck;
     private final IntentSource source;
-    private final RegistrationsFolder registrations;
-    private final Semaphore news = new Semaphore(0);
+    private final RegistrationStore registrations;
+    private final Semaphore wakeUps = new Semaphore(0);
 
-    private final ChangeIds changes = new ChangeIds();
-    private final String folder;
-    private final EffectiveIntent standing;
-    private final Consumer<Told> listener;
+    private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
+    private final String sourceName;
+    private final EffectiveIntent effectiveIntent;
+    private final Consumer<Progress> listener;
     private final @Nullable KubernetesStatus status;
-    private volatile @Nullable Declared declared;
-    private volatile RegistrationsFolder.@Nullable Reading keys;
-    private @Nullable FolderWatch watch;
+    private volatile @Nullable DeclaredObjects declared;
+    private volatile RegistrationStore.@Nullable Snapshot keys;
+    private @Nullable DirectoryWatcher watch;
     private @Nullable Thread thread;
     private final long started = System.nanoTime();
-    private ReservedCidrs others = new ReservedCidrs(LastGood.NOTHING);
+    private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
 
     /**
-     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have processed them.
+     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have
+     * processed them.
      */
-    private Runnable show = () -> {};
+    private Runnable updateStatus = () -> {};
 
     private volatile @Nullable Intent intent;
     private SortedSet<String> unfulfilled = new TreeSet<>();
-    private volatile Told said = Told.NOTHING;
-    private Map<String, KeptObject> counting = Map.of();
-    private @Nullable String taken;
-    private volatile boolean begun;
-    private volatile @Nullable String coming;
-    private volatile @Nullable String done;
-    private volatile @Nullable String fulfilled;
+    private volatile Progress lastProgress = Progress.NONE;
+    private Map<String, AcceptedObject> acceptedObjects = Map.of();
+    private @Nullable String acceptedHash;
+    private volatile boolean initialized;
+    private volatile @Nullable String pendingId;
+    private volatile @Nullable String deliveredId;
+    private volatile @Nullable String deliveredHash;
 
     /**
      * The progress of reconciling the desired state.
-     * @param coming the ID, from {@link ChangeIds}, of the change that is being sent to the entities; null before the first change
-     * @param done the ID of the last change that was sent completely; null before the first change
-     * @param wanted the {@link EffectiveIntent#id} of the manifests of that completed change
+     *
+     * @param pendingId the ID, from {@link ChangeIdGenerator}, of the change that is being sent to
+     *     the entities; null before the first change
+     * @param deliveredId the ID of the last change that was sent completely; null before the first
+     *     change
+     * @param manifestHash the {@link EffectiveIntent#id} of the manifests of that completed change
      * @param problems the messages for all current problems
      */
-    record Told(
-            @Nullable String coming,
-            @Nullable String done,
-            @Nullable String wanted,
+    record Progress(
+            @Nullable String pendingId,
+            @Nullable String deliveredId,
+            @Nullable String manifestHash,
             List<String> problems) {
-        static final Told NOTHING = new Told(null, null, null, List.of());
+        static final Progress NONE = new Progress(null, null, null, List.of());
 
-        Told {
+        Progress {
             problems = List.copyOf(problems);
         }
     }
 
     private IntentController(
-            AuthorityFolders folders,
-            EntityCores cores,
-            Entities entities,
-            RecordLookup held,
+            AuthorityDirectories directories,
+            EntityFactory cores,
+            EntityClient entities,
+            RecordLookup lookup,
             @Nullable KubernetesStatus status,
             ObjectListener objects,
-            Consumer<Told> listener) {
+            Consumer<Progress> listener) {
         this.status = status;
         this.cores = cores;
-        this.feed = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
-        this.readBack = new JournalLossCheck(feed, held, cores.signer().key());
-        this.standing = new EffectiveIntent(folders.lastGood(), HostResolver.ofThisMachine());
-        var cluster = folders.cluster();
+        this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
+        this.lossCheck = new JournalLossCheck(reconciler, lookup, cores.signer().key());
+        this.effectiveIntent = new EffectiveIntent(directories.lastGood(), HostResolver.system());
+        var cluster = directories.cluster();
         this.source =
                 cluster == null
-                        ? new FolderIntentSource(folders.intent())
+                        ? new DirectoryIntentSource(directories.intent())
                         : new KubernetesIntentSource(
                                 cluster.access(),
                                 cluster.kinds(),
-                                standing.counting(),
-                                new ClusterVersionFile(folders.clusterVersion()),
+                                effectiveIntent.accepted(),
+                                new ClusterVersionFile(directories.clusterVersion()),
                                 cluster.removalLimit(),
-                                status == null ? objects : status.and(objects));
-        this.folder =
-                cluster == null ? String.valueOf(folders.intent().getFileName()) : "kubernetes";
+                                status == null ? objects : status.andThen(objects));
+        this.sourceName =
+                cluster == null ? String.valueOf(directories.intent().getFileName()) : "kubernetes";
         this.listener = listener;
-        this.registrations = new RegistrationsFolder(folders.registrations());
+        this.registrations = new RegistrationStore(directories.registrations());
     }
 
     /**
      * Starts a controller.
-     * @param status the Kubernetes status writer, which is closed with the controller; null if the desired state does not come from Kubernetes
+     *
+     * @param status the Kubernetes status writer, which is closed with the controller; null if the
+     *     desired state does not come from Kubernetes
      * @param listener is notified whenever the progress changes; must not block
      */
     static IntentController start(
-            AuthorityFolders folders,
-            EntityCores cores,
-            Entities entities,
-            RecordLookup held,
+            AuthorityDirectories directories,
+            EntityFactory cores,
+            EntityClient entities,
+            RecordLookup lookup,
             @Nullable KubernetesStatus status,
             ObjectListener objects,
-            Consumer<Told> listener) {
-        var feed = new IntentController(folders, cores, entities, held, status, objects, listener);
-        feed.watch =
-                feed.registrations.watch(reading -> {
-                    feed.keys = reading;
-                    feed.news.release();
+            Consumer<Progress> listener) {
+        var controller =
+                new IntentController(
+                        directories, cores, entities, lookup, status, objects, listener);
+        controller.watch =
+                controller.registrations.watch(reading -> {
+                    controller.keys = reading;
+                    controller.wakeUps.release();
                 });
-        feed.source.start(now -> {
-            feed.declared = now;
-            feed.news.release();
+        controller.source.start(now -> {
+            controller.declared = now;
+            controller.wakeUps.release();
         });
-        feed.thread = Thread.ofVirtual().name("folder-feed").start(feed::run);
-        return feed;
+        controller.thread = Thread.ofVirtual().name("folder-feed").start(controller::run);
+        return controller;
     }
 
     @Override
@@ -192,84 +207,86 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Returns whether the first reconciliation is still running and the startup grace period has not expired.
+     * Returns whether the first reconciliation is still running and the startup grace period has
+     * not expired.
      */
-    boolean isBeginning() {
-        return !begun && running() < BEGINNING.toNanos();
+    boolean isStarting() {
+        return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
     }
 
-    boolean isOnDuty() {
-        return status != null && status.isOnDuty();
+    boolean isStatusWriter() {
+        return status != null && status.isLeader();
     }
 
     @Nullable Intent intent() {
         return intent;
     }
 
-    /**
-     * Receives the records that the entities on this node publish.
-     */
-    void published(List<SignedRecord> records) {
-        readBack.published(records);
+    /** Receives the records that the entities on this node publish. */
+    void onPublished(List<SignedRecord> records) {
+        lossCheck.onPublished(records);
     }
 
     /**
-     * Explains why a declared or revoked node is not a member of the fabric. Returns empty for all other names.
+     * Explains why a declared or revoked node is not a member of the fabric. Returns empty for all
+     * other names.
      */
-    Optional<String> absent(String node) {
+    Optional<String> absenceReason(String node) {
         var registered = keys;
         if (registered == null || registered.byNode().containsKey(node)) {
             return Optional.empty();
         }
         if (registered.revoked().contains(node)) {
             return Optional.of(
-                    ("the keys of %s were revoked; run 'selvedge invite %1$s' to let" + " a replacement host join")
+                    ("the keys of %s were revoked; run 'selvedge invite %1$s' to let"
+                                    + " a replacement host join")
                             .formatted(node));
         }
-        return declared instanceof Declared.Whole whole
+        return declared instanceof DeclaredObjects.Snapshot whole
                         && whole.declarations().stream()
                                 .anyMatch(each -> each.key().equals(Declaration.key("Node", node)))
                 ? Optional.of(
-                        ("%s is declared in the manifests, but no host has joined" + " under that name yet; run 'selvedge invite %1$s'")
+                        ("%s is declared in the manifests, but no host has joined"
+                                        + " under that name yet; run 'selvedge invite %1$s'")
                                 .formatted(node))
                 : Optional.empty();
     }
 
     private void run() {
         var wait = Duration.ZERO;
-        var unanswered = "";
-        long late = Long.MAX_VALUE;
+        var lastError = "";
+        long resendAt = Long.MAX_VALUE;
         try {
             while (true) {
-                var _ = news.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS);
-                news.drainPermits();
-                if (running() > late) {
-                    late = Long.MAX_VALUE;
-                    feed.repeat();
+                var _ = wakeUps.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS);
+                wakeUps.drainPermits();
+                if (uptimeNanos() > resendAt) {
+                    resendAt = Long.MAX_VALUE;
+                    reconciler.forceResend();
                 }
                 try {
                     boolean read = declared != null && keys != null;
                     reconcile();
                     if (read) {
-                        begun = true;
+                        initialized = true;
                     }
-                    show.run();
-                    wait = BEAT;
-                    unanswered = "";
-                } catch (IntentReconciler.Unanswered
+                    updateStatus.run();
+                    wait = RESYNC_INTERVAL;
+                    lastError = "";
+                } catch (IntentReconciler.NoReplyException
                         | TimeoutException
                         | ExecutionException
                         | IOException
                         | RuntimeException
                         | StackOverflowError
                         | OutOfMemoryError e) {
-                    if (!unanswered.equals(e.toString())) {
-                        unanswered = e.toString();
-                        LOG.info("failed to reconcile the desired state, retrying: {}", unanswered);
+                    if (!lastError.equals(e.toString())) {
+                        lastError = e.toString();
+                        LOG.info("failed to reconcile the desired state, retrying: {}", lastError);
                     }
-                    readBack.doubt();
-                    wait = PAUSE;
-                    late = running() + BEAT.toNanos();
+                    lossCheck.invalidate();
+                    wait = RETRY_DELAY;
+                    resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
                 }
             }
         } catch (InterruptedException closed) {
@@ -278,126 +295,137 @@ final class IntentController implements AutoCloseable {
     }
 
     private void reconcile()
-            throws IntentReconciler.Unanswered,
+            throws IntentReconciler.NoReplyException,
                     InterruptedException,
                     ExecutionException,
                     TimeoutException,
                     IOException {
-        readBack.lookForSettings();
-        var refused = readIntent();
+        lossCheck.loadSettings();
+        var problems = readIntent();
         if (status != null) {
-            refused.addAll(status.trouble().stream().toList());
+            problems.addAll(status.lastError().stream().toList());
         }
-        var wanted = intent;
+        var desired = intent;
         var registered = keys;
-        if (wanted == null || registered == null) {
-            tell(refused);
+        if (desired == null || registered == null) {
+            reportProgress(problems);
             return;
         }
-        if (!wanted.fabric().cluster().equals(cores.cluster())) {
-            refused.add(
-                    ("the Fabric is named %s, but this authority belongs to fabric" + " %s; restore the original name, or enroll a new fabric")
-                            .formatted(wanted.fabric().cluster(), cores.cluster()));
-            tell(refused);
+        if (!desired.fabric().cluster().equals(cores.cluster())) {
+            problems.add(
+                    ("the Fabric is named %s, but this authority belongs to fabric"
+                                    + " %s; restore the original name, or enroll a new fabric")
+                            .formatted(desired.fabric().cluster(), cores.cluster()));
+            reportProgress(problems);
             return;
         }
-        refused.addAll(registered.problems());
-        coming = changes.of(taken, registered.byNode());
+        problems.addAll(registered.problems());
+        pendingId = changeIds.idFor(acceptedHash, registered.byNode());
         // Report before contacting the entities, because they may be slow to respond.
-        tell(refused, unfulfilled);
-        readBack.run();
+        reportProgress(problems, unfulfilled);
+        lossCheck.run();
         unfulfilled =
-                feed.fulfil(
-                        new IntentReconciler.Wish(
-                                registered.without(wanted),
+                reconciler.reconcile(
+                        new IntentReconciler.DesiredState(
+                                registered.withoutRevoked(desired),
                                 registered.byNode(),
                                 registered.revoked(),
-                                others.and(LocalRoutes.read())));
-        fulfilled = taken;
-        done = coming;
+                                reservedCidrs.withRoutes(LocalRoutes.read())));
+        deliveredHash = acceptedHash;
+        deliveredId = pendingId;
         if (status != null) {
-            status.refuses(unfulfilled);
+            status.updateRejections(unfulfilled);
         }
-        tell(refused, unfulfilled);
+        reportProgress(problems, unfulfilled);
     }
 
     /**
-     * Loads the latest declared objects into the intent, and returns messages for the parts that were rejected.
+     * Loads the latest declared objects into the intent, and returns messages for the parts that
+     * were rejected.
      */
     private SortedSet<String> readIntent() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
-            case Declared.Unreadable(var reason) -> unread(reason);
-            case Declared.Whole whole ->
+            case DeclaredObjects.Unreadable(var reason) -> onUnreadable(reason);
+            case DeclaredObjects.Snapshot whole ->
                     switch (read(whole)) {
                         case IntentResult.Loaded loaded -> {
-                            want(loaded);
-                            yield sentences(loaded.errors());
+                            accept(loaded);
+                            yield errorMessages(loaded.errors());
                         }
-                        case IntentResult.Refused(var errors) -> sentences(errors);
-                        case IntentResult.Unreadable(var reason) -> unread(reason);
+                        case IntentResult.Rejected(var errors) -> errorMessages(errors);
+                        case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
                     };
         };
     }
 
-    private IntentResult read(Declared.Whole whole) throws IOException {
-        var founding = new ImmutableFields(cores.cluster(), readBack.fabricCidr());
-        var reading = founding.check(standing.take(folder, founding.check(whole)));
+    private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
+        var immutableFields = new ImmutableFields(cores.cluster(), lossCheck.fabricCidr());
+        var reading =
+                immutableFields.check(
+                        effectiveIntent.update(sourceName, immutableFields.check(whole)));
         if (status != null) {
-            show = () -> status.wants(whole, reading);
+            updateStatus = () -> status.updateIntent(whole, reading);
         }
         return reading;
     }
 
-    private void want(IntentResult.Loaded loaded) {
+    private void accept(IntentResult.Loaded loaded) {
         intent = loaded.intent();
-        others = new ReservedCidrs(loaded.good());
-        if (!loaded.good().objects().equals(counting)) {
-            counting = loaded.good().objects();
-            taken = standing.id(loaded.good());
+        reservedCidrs = new ReservedCidrs(loaded.good());
+        if (!loaded.good().objects().equals(acceptedObjects)) {
+            acceptedObjects = loaded.good().objects();
+            acceptedHash = effectiveIntent.id(loaded.good());
         }
     }
 
     /**
-     * Handles an unreadable source by keeping the last valid intent, also after a restart, so that nodes can still join and be revoked.
+     * Handles an unreadable source by keeping the last valid intent, also after a restart, so that
+     * nodes can still join and be revoked.
      */
-    private SortedSet<String> unread(String reason) {
-        if (intent == null && standing.kept(folder) instanceof IntentResult.Loaded loaded) {
-            want(loaded);
+    private SortedSet<String> onUnreadable(String reason) {
+        if (intent == null
+                && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
+            accept(loaded);
         }
         return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
     }
 
-    private static SortedSet<String> sentences(List<ManifestError> errors) {
-        var sentences = new TreeSet<String>();
-        errors.stream().limit(ERRORS_MAX).forEach(error -> sentences.add(error.toString()));
-        if (errors.size() > ERRORS_MAX) {
-            sentences.add(
-                    ("%d more manifest errors are not shown; fix the listed errors" + " to see them")
-                            .formatted(errors.size() - ERRORS_MAX));
+    private static SortedSet<String> errorMessages(List<ManifestError> errors) {
+        var errorMessages = new TreeSet<String>();
+        errors.stream()
+                .limit(MAX_REPORTED_ERRORS)
+                .forEach(error -> errorMessages.add(error.toString()));
+        if (errors.size() > MAX_REPORTED_ERRORS) {
+            errorMessages.add(
+                    ("%d more manifest errors are not shown; fix the listed errors"
+                                    + " to see them")
+                            .formatted(errors.size() - MAX_REPORTED_ERRORS));
         }
-        return sentences;
+        return errorMessages;
     }
 
     List<String> problems() {
-        return said.problems();
+        return lastProgress.problems();
     }
 
-    private long running() {
+    private long uptimeNanos() {
         return System.nanoTime() - started;
     }
 
     @SafeVarargs
-    private void tell(SortedSet<String>... wrong) {
+    private void reportProgress(SortedSet<String>... problemSets) {
         var now = new TreeSet<String>();
-        for (var some : wrong) {
+        for (var some : problemSets) {
             now.addAll(some);
         }
-        var told = new Told(coming, done, fulfilled, List.copyOf(now));
-        if (!told.equals(said)) {
-            now.stream().filter(problem -> !said.problems().contains(problem)).forEach(LOG::warn);
-            said = told;
-            listener.accept(told);
+        var progress = new Progress(pendingId, deliveredId, deliveredHash, List.copyOf(now));
+        if (!progress.equals(lastProgress)) {
+            now.stream()
+                    .filter(problem -> !lastProgress.problems().contains(problem))
+                    .forEach(LOG::warn);
+            lastProgress = progress;
+            listener.accept(progress);
         }
     }
 }

@@ -21,50 +21,53 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects data lost from the journal by sending the entities their own records as the node agent stores them.
- * <p>Each check makes the node agent scan all records, so checks become less frequent: before every change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe, except for {@link #published}.
+ * Detects data lost from the journal by sending the entities their own records as the node agent
+ * stores them.
+ *
+ * <p>Each check makes the node agent scan all records, so checks become less frequent: before every
+ * change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe,
+ * except for {@link #onPublished}.
  */
 final class JournalLossCheck {
-    private static final Duration AT_FIRST = Duration.ofMinutes(1);
-    private static final Duration SETTLED = Duration.ofMinutes(10);
-    private static final Duration SELDOM = Duration.ofHours(1);
-    private static final Duration HELD_WITHIN = Duration.ofSeconds(10);
+    private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration SETTLING_TIME = Duration.ofMinutes(10);
+    private static final Duration LONG_INTERVAL = Duration.ofHours(1);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
-    private final IntentReconciler feed;
-    private final RecordLookup held;
+    private final IntentReconciler reconciler;
+    private final RecordLookup storedRecords;
     private final RecordKey authority;
-    private final Set<SignedRecord> found = ConcurrentHashMap.newKeySet();
+    private final Set<SignedRecord> checked = ConcurrentHashMap.newKeySet();
     private final long started = System.nanoTime();
-    private @Nullable Long last;
+    private @Nullable Long lastRunNanos;
     private volatile @Nullable Cidr fabricCidr;
 
-    JournalLossCheck(IntentReconciler feed, RecordLookup held, RecordKey authority) {
-        this.feed = feed;
-        this.held = held;
+    JournalLossCheck(IntentReconciler reconciler, RecordLookup storedRecords, RecordKey authority) {
+        this.reconciler = reconciler;
+        this.storedRecords = storedRecords;
         this.authority = authority;
     }
 
-    /**
-     * Notes records that the entities have just published, which do not need to be checked.
-     */
-    void published(List<SignedRecord> records) {
-        found.addAll(records);
+    /** Notes records that the entities have just published, which do not need to be checked. */
+    void onPublished(List<SignedRecord> records) {
+        checked.addAll(records);
         noteSettings(records);
     }
 
     /**
-     * Reads the fabric CIDR from the stored records unless it is already known. Does not contact any entity.
+     * Reads the fabric CIDR from the stored records unless it is already known. Does not contact
+     * any entity.
      */
-    void lookForSettings() throws InterruptedException, ExecutionException, TimeoutException {
+    void loadSettings() throws InterruptedException, ExecutionException, TimeoutException {
         if (fabricCidr == null) {
-            noteSettings(held());
+            noteSettings(storedRecords());
         }
     }
 
     private void noteSettings(List<SignedRecord> records) {
         for (var record : records) {
             if (record.slot().type().equals(RecordType.FABRIC_SETTINGS)
-                    && record.statement().map(DecodedRecord::payload).orElse(null)
+                    && record.decode().map(DecodedRecord::payload).orElse(null)
                             instanceof FabricSettings settings) {
                 fabricCidr = settings.fabricCidr();
             }
@@ -72,51 +75,52 @@ final class JournalLossCheck {
     }
 
     /**
-     * Returns the fabric CIDR from the most recently seen fabric settings, or null if none have been seen.
+     * Returns the fabric CIDR from the most recently seen fabric settings, or null if none have
+     * been seen.
      */
     @Nullable Cidr fabricCidr() {
         return fabricCidr;
     }
 
     /**
-     * Makes the next run check all records again, because a database may have lost data during an outage.
+     * Makes the next run check all records again, because a database may have lost data during an
+     * outage.
      */
-    void doubt() {
-        found.clear();
-        last = null;
+    void invalidate() {
+        checked.clear();
+        lastRunNanos = null;
     }
 
-    /**
-     * Runs the check if it is due, and blocks until it completes.
-     */
+    /** Runs the check if it is due, and blocks until it completes. */
     void run()
-            throws IntentReconciler.Unanswered,
+            throws IntentReconciler.NoReplyException,
                     InterruptedException,
                     ExecutionException,
                     TimeoutException {
         long now = System.nanoTime() - started;
-        var pause =
-                now > SETTLED.toNanos()
-                        ? SELDOM
-                        : now > AT_FIRST.toNanos() ? AT_FIRST : Duration.ZERO;
-        if (last != null && now - last < pause.toNanos()) {
+        var interval =
+                now > SETTLING_TIME.toNanos()
+                        ? LONG_INTERVAL
+                        : now > SHORT_INTERVAL.toNanos() ? SHORT_INTERVAL : Duration.ZERO;
+        if (lastRunNanos != null && now - lastRunNanos < interval.toNanos()) {
             return;
         }
-        if (pause.equals(SELDOM)) {
-            found.clear();
+        if (interval.equals(LONG_INTERVAL)) {
+            checked.clear();
         }
-        var records = held();
-        var fresh = records.stream().filter(record -> !found.contains(record)).toList();
-        feed.find(fresh);
-        found.retainAll(new HashSet<>(records));
-        published(fresh);
-        last = now;
+        var records = storedRecords();
+        var unchecked = records.stream().filter(record -> !checked.contains(record)).toList();
+        reconciler.recoverRecords(unchecked);
+        checked.retainAll(new HashSet<>(records));
+        onPublished(unchecked);
+        lastRunNanos = now;
     }
 
-    private List<SignedRecord> held()
+    private List<SignedRecord> storedRecords()
             throws InterruptedException, ExecutionException, TimeoutException {
-        return held.of(authority)
+        return storedRecords
+                .of(authority)
                 .toCompletableFuture()
-                .get(HELD_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+                .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

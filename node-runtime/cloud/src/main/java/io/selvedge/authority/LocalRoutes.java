@@ -14,7 +14,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Lists the IPv4 prefixes that this host already uses, from its main routing table and its own addresses. The fabric CIDR is chosen so that it does not overlap them.
+ * Lists the IPv4 prefixes that this host already uses, from its main routing table and its own
+ * addresses. The fabric CIDR is chosen so that it does not overlap them.
  */
 public final class LocalRoutes {
     private static final Path TABLE = Path.of("/proc/net/route");
@@ -39,7 +40,8 @@ public final class LocalRoutes {
     }
 
     /**
-     * Parses {@code /proc/net/route}, which contains hexadecimal numbers in host byte order. Assumes a little-endian host.
+     * Parses {@code /proc/net/route}, which contains hexadecimal numbers in host byte order.
+     * Assumes a little-endian host.
      */
     static SortedSet<Cidr> parse(String table) {
         var routes = new TreeSet<Cidr>();

@@ -12,51 +12,52 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Forwards published records to listeners in order. The first records are forwarded immediately. Under sustained load the batches grow, because a node recomputes its plan for every batch. Thread-safe and non-blocking.
+ * Forwards published records to listeners in order. The first records are forwarded immediately.
+ * Under sustained load the batches grow, because a node recomputes its plan for every batch.
+ * Thread-safe and non-blocking.
  */
 final class RecordBatcher {
-    private static final Backoff PAUSES =
+    private static final Backoff BATCH_DELAY =
             Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
 
     /**
-     * The smallest batch that increases the delay. A smaller batch is probably a single change that a user is waiting for.
+     * The smallest batch that increases the delay. A smaller batch is probably a single change that
+     * a user is waiting for.
      */
-    private static final int MANY = 8;
+    private static final int LARGE_BATCH_SIZE = 8;
 
     private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
-    private final List<SignedRecord> waiting = new ArrayList<>();
-    private boolean passing;
+    private final List<SignedRecord> queued = new ArrayList<>();
+    private boolean forwarding;
 
-    /**
-     * Adds a listener for future batches. Listeners are called by one thread at a time.
-     */
-    void tell(Consumer<List<SignedRecord>> listener) {
+    /** Adds a listener for future batches. Listeners are called by one thread at a time. */
+    void addListener(Consumer<List<SignedRecord>> listener) {
         listeners.add(listener);
     }
 
     synchronized void add(List<SignedRecord> records) {
-        waiting.addAll(records);
-        if (!passing) {
-            passing = true;
-            Thread.ofVirtual().name("publishing").start(this::pass);
+        queued.addAll(records);
+        if (!forwarding) {
+            forwarding = true;
+            Thread.ofVirtual().name("publishing").start(this::forward);
         }
     }
 
-    private void pass() {
-        var backoff = PAUSES;
+    private void forward() {
+        var backoff = BATCH_DELAY;
         for (var records = take(); !records.isEmpty(); records = take()) {
             for (var listener : listeners) {
                 listener.accept(records);
             }
-            backoff = records.size() < MANY ? backoff.reset() : backoff.doubled();
+            backoff = records.size() < LARGE_BATCH_SIZE ? backoff.reset() : backoff.doubled();
             LockSupport.parkNanos(backoff.pause().toNanos());
         }
     }
 
     private synchronized List<SignedRecord> take() {
-        var taken = List.copyOf(waiting);
-        waiting.clear();
-        passing = !taken.isEmpty();
+        var taken = List.copyOf(queued);
+        queued.clear();
+        forwarding = !taken.isEmpty();
         return taken;
     }
 }

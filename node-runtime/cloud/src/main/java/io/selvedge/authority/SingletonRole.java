@@ -14,10 +14,14 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Elects one active node, among the cloud nodes that run this component, by means of an Akka cluster singleton. A node that is partitioned from the others terminates its actor system, and so gives up the role, before another node takes over.
- * @param turn is called with true when this node becomes active and with false when it stops being active; must not block
+ * Elects one active node, among the cloud nodes that run this component, by means of an Akka
+ * cluster singleton. A node that is partitioned from the others terminates its actor system, and so
+ * gives up the role, before another node takes over.
+ *
+ * @param onActiveChanged is called with true when this node becomes active and with false when it
+ *     stops being active; must not block
  */
-record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComponent {
+record SingletonRole(String name, Consumer<Boolean> onActiveChanged) implements ClusterComponent {
     @Override
     public List<String> roles() {
         return List.of(name);
@@ -25,21 +29,21 @@ record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComp
 
     @Override
     public void moveIn(ActorSystem<?> system) {
-        Behavior<Void> onDuty =
+        Behavior<Void> singleton =
                 Behaviors.setup(_ -> {
-                    turn.accept(true);
+                    onActiveChanged.accept(true);
                     return Behaviors.receive(Void.class)
                             .onSignal(
                                     PostStop.class,
                                     _ -> {
-                                        turn.accept(false);
+                                        onActiveChanged.accept(false);
                                         return Behaviors.same();
                                     })
                             .build();
                 });
         ClusterSingleton.get(system)
                 .init(
-                        SingletonActor.of(onDuty, name)
+                        SingletonActor.of(singleton, name)
                                 .withSettings(
                                         ClusterSingletonSettings.create(system).withRole(name)));
     }

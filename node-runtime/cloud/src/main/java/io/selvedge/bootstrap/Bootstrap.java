@@ -26,69 +26,82 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs Akka Management and Akka Cluster Bootstrap on a cloud node.
- * <p>The Akka cluster manager looks for an existing cluster on the cloud nodes listed in the records. This component decides which node forms a new cluster if there is none. A node that knows of no other cloud node skips the bootstrap and may form the cluster directly. Thread-safe.
+ *
+ * <p>The Akka cluster manager looks for an existing cluster on the cloud nodes listed in the
+ * records. This component decides which node forms a new cluster if there is none. A node that
+ * knows of no other cloud node skips the bootstrap and may form the cluster directly. Thread-safe.
  */
 public final class Bootstrap implements ClusterComponent {
-    private final Door door;
+    private final ManagementEndpoint endpoint;
     private final CloudPeers peers;
     private final BooleanSupplier claim;
-    private final boolean alone;
+    private final boolean onlyCloudNode;
     private @Nullable Routes routes;
 
     /**
-     * The address on which this node serves its {@linkplain #routes management routes}, and the TLS context that it also uses to probe other nodes.
+     * The address on which this node serves its {@linkplain #routes management routes}, and the TLS
+     * context that it also uses to probe other nodes.
+     *
      * @param port the management port, which is the same on all cloud nodes
      */
-    public record Door(IpAddress address, int port, Supplier<SSLContext> tls) {}
+    public record ManagementEndpoint(IpAddress address, int port, Supplier<SSLContext> tls) {}
 
     private record Routes(
             ActorSystem system, Function<HttpRequest, CompletionStage<HttpResponse>> handler) {}
 
     /**
      * Creates the component.
-     * @param claim tries to acquire the right to form a cluster, which only one of the competing nodes gets; may block
+     *
+     * @param claim tries to acquire the right to form a cluster, which only one of the competing
+     *     nodes gets; may block
      */
-    public Bootstrap(Door door, CloudPeers peers, BooleanSupplier claim) {
-        this.door = door;
+    public Bootstrap(ManagementEndpoint endpoint, CloudPeers peers, BooleanSupplier claim) {
+        this.endpoint = endpoint;
         this.peers = peers;
         this.claim = claim;
-        this.alone = peers.all().stream().allMatch(door.address()::equals);
+        this.onlyCloudNode = peers.all().stream().allMatch(endpoint.address()::equals);
     }
 
     @Override
     public Config settings() {
         return ConfigFactory.parseMap(
-                        Map.of("hostname", AkkaHost.of(door.address()), "port", door.port()))
+                        Map.of(
+                                "hostname",
+                                AkkaHost.of(endpoint.address()),
+                                "port",
+                                endpoint.port()))
                 .atPath("akka.management.http")
-                .withFallback(RunningPods.settings(peers.account()))
+                .withFallback(RunningPods.settings(peers.serviceAccount()))
                 .withFallback(ConfigFactory.parseResources(Bootstrap.class, "bootstrap.conf"));
     }
 
     @Override
     public boolean mayForm() {
-        return alone;
+        return onlyCloudNode;
     }
 
     @Override
     public void moveIn(akka.actor.typed.ActorSystem<?> typed) {
         var system = typed.classicSystem();
-        if (!alone) {
-            ContactPoints.of(system).serve(new ClusterSearch(system, door.address(), peers, claim));
+        if (!onlyCloudNode) {
+            ContactPoints.of(system)
+                    .setSearch(new ClusterSearch(system, endpoint.address(), peers, claim));
             Http.get(system)
                     .setDefaultClientHttpsContext(ConnectionContext.httpsClient(this::client));
             var _ = routes(system); // Building the routes makes Akka probe the contact points over
-                                    // TLS.
+            // TLS.
             ClusterBootstrap.get(system).start();
         }
     }
 
     /**
-     * Returns the read-only routes of Akka Management. The caller must serve them only to clients that have authenticated as cloud nodes.
+     * Returns the read-only routes of Akka Management. The caller must serve them only to clients
+     * that have authenticated as cloud nodes.
      */
     public synchronized Function<HttpRequest, CompletionStage<HttpResponse>> routes(
             ActorSystem system) {
         if (routes == null || !routes.system().equals(system)) {
-            var https = ConnectionContext.httpsServer(door.tls().get());
+            var https = ConnectionContext.httpsServer(endpoint.tls().get());
             var all =
                     AkkaManagement.get(system)
                             .getRoutes(plain -> plain.withHttpsConnectionContext(https));
@@ -98,6 +111,6 @@ public final class Bootstrap implements ClusterComponent {
     }
 
     private SSLEngine client(String host, Object port) {
-        return TlsContexts.client(door.tls().get(), host, (Integer) port);
+        return TlsContexts.client(endpoint.tls().get(), host, (Integer) port);
     }
 }

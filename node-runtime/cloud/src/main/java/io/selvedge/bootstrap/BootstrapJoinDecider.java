@@ -12,16 +12,17 @@ import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
 /**
- * Delegates the join decision of Akka Cluster Bootstrap to a {@link ClusterSearch}. Akka instantiates this class by its name in {@code bootstrap.conf}.
+ * Delegates the join decision of Akka Cluster Bootstrap to a {@link ClusterSearch}. Akka
+ * instantiates this class by its name in {@code bootstrap.conf}.
  */
 public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings settings)
         implements JoinDecider {
     @Override
-    public Future<JoinDecision> decide(SeedNodesInformation heard) {
+    public Future<JoinDecision> decide(SeedNodesInformation information) {
         var search = ContactPoints.of(system).search();
         return FutureConverters.asScala(
                 CompletableFuture.supplyAsync(
-                        () -> search.decide(heard.getSeedNodesObservations()),
+                        () -> search.decide(information.getSeedNodesObservations()),
                         task -> Thread.ofVirtual().name("bootstrap").start(task)));
     }
 }

@@ -14,23 +14,25 @@ import java.util.function.Supplier;
 
 /**
  * The sources from which a cloud node discovers the other cloud nodes.
- * @param recorded supplies the host addresses of each cloud node by its fabric address, according to the locally stored records; called from multiple threads
+ *
+ * @param recorded supplies the host addresses of each cloud node by its fabric address, according
+ *     to the locally stored records; called from multiple threads
  * @param configured additional fabric addresses from the configuration
- * @param account the pod's service account directory, which contains {@code token}, {@code ca.crt} and {@code namespace}
- * @param podSelector the label selector for the pods of cloud nodes; blank if Kubernetes is not queried
+ * @param serviceAccount the pod's service account directory, which contains {@code token}, {@code
+ *     ca.crt} and {@code namespace}
+ * @param podSelector the label selector for the pods of cloud nodes; blank if Kubernetes is not
+ *     queried
  */
 public record CloudPeers(
         Supplier<Map<IpAddress, List<IpAddress>>> recorded,
         List<IpAddress> configured,
-        Path account,
+        Path serviceAccount,
         String podSelector) {
     public CloudPeers {
         configured = List.copyOf(configured);
     }
 
-    /**
-     * Returns a fixed list of peers, without discovery through records or Kubernetes.
-     */
+    /** Returns a fixed list of peers, without discovery through records or Kubernetes. */
     public static CloudPeers of(List<IpAddress> configured) {
         return new CloudPeers(Map::of, configured, Path.of(""), "");
     }
@@ -42,13 +44,14 @@ public record CloudPeers(
     }
 
     /**
-     * Returns the fabric addresses of the cloud nodes whose hosts have one of the given addresses. Pod IPs can be passed, because these pods use the host network.
+     * Returns the fabric addresses of the cloud nodes whose hosts have one of the given addresses.
+     * Pod IPs can be passed, because these pods use the host network.
      */
-    SortedSet<IpAddress> on(Set<IpAddress> machines) {
+    SortedSet<IpAddress> onHosts(Set<IpAddress> hostAddresses) {
         var found = new TreeSet<IpAddress>();
         recorded.get()
                 .forEach((node, addresses) -> {
-                    if (!Collections.disjoint(addresses, machines)) {
+                    if (!Collections.disjoint(addresses, hostAddresses)) {
                         found.add(node);
                     }
                 });

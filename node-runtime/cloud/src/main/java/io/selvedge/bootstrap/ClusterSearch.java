@@ -24,20 +24,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Searches for the Akka cluster on behalf of one actor system. Supplies the contact points to probe, and decides from their responses whether to join a cluster, form one or continue probing.
+ * Searches for the Akka cluster on behalf of one actor system. Supplies the contact points to
+ * probe, and decides from their responses whether to join a cluster, form one or continue probing.
  */
 final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
-    private static final Duration UNUSUAL = Duration.ofSeconds(10);
+    private static final Duration WARN_AFTER = Duration.ofSeconds(10);
 
     private final Cluster cluster;
     private final IpAddress self;
     private final CloudPeers peers;
     private final RunningPods pods;
     private final BooleanSupplier claim;
-    private final long began = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private Set<Address> joining = Set.of();
-    private @Nullable SeedElection said;
+    private @Nullable SeedElection lastLogged;
 
     ClusterSearch(ActorSystem system, IpAddress self, CloudPeers peers, BooleanSupplier claim) {
         this.cluster = Cluster.get(system);
@@ -48,7 +49,8 @@ final class ClusterSearch {
     }
 
     /**
-     * Returns the other cloud nodes that are currently known, and starts a background refresh of the running pods.
+     * Returns the other cloud nodes that are currently known, and starts a background refresh of
+     * the running pods.
      */
     Set<IpAddress> contactPoints() {
         pods.refresh();
@@ -58,16 +60,20 @@ final class ClusterSearch {
     }
 
     /**
-     * Decides the next bootstrap step from the responses of the contact points. May block while claiming the right to form a cluster.
-     * <p>Akka stops probing after its first decision to join, even if that cluster terminates before it admits this node. This method therefore joins directly, and returns a join decision only after this node has become a member.
+     * Decides the next bootstrap step from the responses of the contact points. May block while
+     * claiming the right to form a cluster.
+     *
+     * <p>Akka stops probing after its first decision to join, even if that cluster terminates
+     * before it admits this node. This method therefore joins directly, and returns a join decision
+     * only after this node has become a member.
      */
-    synchronized JoinDecision decide(Set<SeedNodesObservation> answers) {
+    synchronized JoinDecision decide(Set<SeedNodesObservation> responses) {
         if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
             return new JoinOtherSeedNodes(Set.of(cluster.selfAddress()));
         }
         // Join the responding nodes and not the seed nodes that they list, which may all be edges.
         var members =
-                answers.stream()
+                responses.stream()
                         .filter(answer -> !answer.getSeedNodes().isEmpty())
                         .map(SeedNodesObservation::sourceAddress)
                         .collect(Collectors.toSet());
@@ -75,22 +81,25 @@ final class ClusterSearch {
             cluster.joinSeedNodes(List.copyOf(members));
         }
         joining = members;
-        return members.isEmpty() && forms(answers)
+        return members.isEmpty() && shouldFormCluster(responses)
                 ? JoinSelf.getInstance()
                 : KeepProbing.getInstance();
     }
 
-    private boolean forms(Set<SeedNodesObservation> answers) {
+    private boolean shouldFormCluster(Set<SeedNodesObservation> responses) {
         var known = peers.all();
         known.add(self);
-        var answering = new TreeSet<>(Set.of(self));
-        answers.forEach(answer -> answering.add(AkkaHost.parse(answer.contactPoint().host())));
-        var call = new SeedElection(self, known, peers.on(pods.addresses()), answering);
-        var waited = Duration.ofNanos(System.nanoTime() - began);
-        if (waited.compareTo(UNUSUAL) > 0 && !call.equals(said)) {
-            LOG.warn("no Akka cluster formed yet: known cloud nodes {}, responding {}", known, answering);
-            said = call;
+        var responding = new TreeSet<>(Set.of(self));
+        responses.forEach(answer -> responding.add(AkkaHost.parse(answer.contactPoint().host())));
+        var election = new SeedElection(self, known, peers.onHosts(pods.addresses()), responding);
+        var waited = Duration.ofNanos(System.nanoTime() - startNanos);
+        if (waited.compareTo(WARN_AFTER) > 0 && !election.equals(lastLogged)) {
+            LOG.warn(
+                    "no Akka cluster formed yet: known cloud nodes {}, responding {}",
+                    known,
+                    responding);
+            lastLogged = election;
         }
-        return call.isOwnTurn(waited) && claim.getAsBoolean();
+        return election.isElected(waited) && claim.getAsBoolean();
     }
 }

@@ -16,8 +16,11 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * An Akka service discovery method that returns the contact points of a {@link ClusterSearch}. Akka instantiates this class by its name in {@code bootstrap.conf}.
- * <p>Akka's aggregate discovery is not used, because it queries its methods in sequence and would wait for the Kubernetes API server in every round.
+ * An Akka service discovery method that returns the contact points of a {@link ClusterSearch}. Akka
+ * instantiates this class by its name in {@code bootstrap.conf}.
+ *
+ * <p>Akka's aggregate discovery is not used, because it queries its methods in sequence and would
+ * wait for the Kubernetes API server in every round.
  */
 public final class ContactPoints extends ServiceDiscovery {
     private volatile @Nullable ClusterSearch search;
@@ -26,16 +29,17 @@ public final class ContactPoints extends ServiceDiscovery {
         return (ContactPoints) Discovery.get(system).loadServiceDiscovery("selvedge");
     }
 
-    void serve(ClusterSearch begun) {
-        search = begun;
+    void setSearch(ClusterSearch newSearch) {
+        search = newSearch;
     }
 
     ClusterSearch search() {
-        return Objects.requireNonNull(search, "the cluster search must be set before Akka Cluster Bootstrap starts");
+        return Objects.requireNonNull(
+                search, "the cluster search must be set before Akka Cluster Bootstrap starts");
     }
 
     @Override
-    public Future<Resolved> lookup(Lookup lookup, FiniteDuration patience) {
+    public Future<Resolved> lookup(Lookup lookup, FiniteDuration timeout) {
         var targets =
                 search().contactPoints().stream()
                         .map(node ->

@@ -24,25 +24,29 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the addresses of the running cloud node pods, using Akka's Kubernetes API discovery.
- * <p>Akka's discovery reads the token and CA only once, so this class recreates it when those files change. Its timeout covers only the response body, so lookups run in the background and callers never wait. Thread-safe.
+ *
+ * <p>Akka's discovery reads the token and CA only once, so this class recreates it when those files
+ * change. Its timeout covers only the response body, so lookups run in the background and callers
+ * never wait. Thread-safe.
  */
 final class RunningPods {
     private static final Logger LOG = LoggerFactory.getLogger(RunningPods.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(3);
     private static final int FILE_MAX = 1024 * 1024;
     private static final String TOKEN = "token";
     private static final String CA = "ca.crt";
 
     private final ActorSystem system;
     private final CloudPeers peers;
-    private final Semaphore asking = new Semaphore(1);
+    private final Semaphore lookupPermit = new Semaphore(1);
     private volatile Set<IpAddress> addresses = Set.of();
     private @Nullable ServiceDiscovery discovery;
     private String credentials = "";
-    private String trouble = "";
+    private String lastError = "";
 
     /**
      * Creates the tracker.
+     *
      * @param system an actor system whose configuration includes {@link #settings}
      */
     RunningPods(ActorSystem system, CloudPeers peers) {
@@ -50,56 +54,53 @@ final class RunningPods {
         this.peers = peers;
     }
 
-    static Config settings(Path account) {
+    static Config settings(Path serviceAccount) {
         return ConfigFactory.parseMap(
                         Map.of(
-                                "api-token-path", account.resolve(TOKEN).toString(),
-                                "api-ca-path", account.resolve(CA).toString(),
-                                "pod-namespace-path", account.resolve("namespace").toString()))
+                                "api-token-path", serviceAccount.resolve(TOKEN).toString(),
+                                "api-ca-path", serviceAccount.resolve(CA).toString(),
+                                "pod-namespace-path",
+                                        serviceAccount.resolve("namespace").toString()))
                 .atPath("akka.discovery.kubernetes-api");
     }
 
-    /**
-     * Returns the pod addresses from the last lookup, or an empty set if that lookup failed.
-     */
+    /** Returns the pod addresses from the last lookup, or an empty set if that lookup failed. */
     Set<IpAddress> addresses() {
         return addresses;
     }
 
-    /**
-     * Starts a lookup on a background thread, unless one is already in progress.
-     */
+    /** Starts a lookup on a background thread, unless one is already in progress. */
     void refresh() {
-        if (!peers.podSelector().isBlank() && asking.tryAcquire()) {
-            Thread.ofVirtual().name("running-pods").start(this::ask);
+        if (!peers.podSelector().isBlank() && lookupPermit.tryAcquire()) {
+            Thread.ofVirtual().name("running-pods").start(this::lookup);
         }
     }
 
-    private void ask() {
+    private void lookup() {
         try {
             var resolved =
-                    current()
-                            .lookup(peers.podSelector(), PATIENCE)
+                    currentDiscovery()
+                            .lookup(peers.podSelector(), LOOKUP_TIMEOUT)
                             .toCompletableFuture()
-                            .orTimeout(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+                            .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .join();
             addresses =
                     resolved.getAddresses().stream()
                             .map(pod -> IpAddress.parse(pod.host()))
                             .collect(Collectors.toUnmodifiableSet());
-            trouble = "";
+            lastError = "";
         } catch (IOException | RuntimeException failed) {
             addresses = Set.of();
-            say(Objects.requireNonNullElse(failed.getCause(), failed).toString());
+            logOnce(Objects.requireNonNullElse(failed.getCause(), failed).toString());
         } finally {
-            asking.release();
+            lookupPermit.release();
         }
     }
 
-    private ServiceDiscovery current() throws IOException {
+    private ServiceDiscovery currentDiscovery() throws IOException {
         var now =
-                BoundedFile.text(peers.account().resolve(TOKEN), FILE_MAX)
-                        + BoundedFile.text(peers.account().resolve(CA), FILE_MAX);
+                BoundedFile.text(peers.serviceAccount().resolve(TOKEN), FILE_MAX)
+                        + BoundedFile.text(peers.serviceAccount().resolve(CA), FILE_MAX);
         if (discovery == null || !now.equals(credentials)) {
             discovery = new KubernetesApiServiceDiscovery(system);
             credentials = now;
@@ -107,10 +108,13 @@ final class RunningPods {
         return discovery;
     }
 
-    private void say(String news) {
-        if (!news.equals(trouble)) {
-            LOG.warn("failed to list cloud node pods in Kubernetes, probing all known cloud" + " nodes: {}", news);
-            trouble = news;
+    private void logOnce(String error) {
+        if (!error.equals(lastError)) {
+            LOG.warn(
+                    "failed to list cloud node pods in Kubernetes, probing all known cloud"
+                            + " nodes: {}",
+                    error);
+            lastError = error;
         }
     }
 }

@@ -7,31 +7,34 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Elects the cloud node that forms the Akka cluster when no responding node is a member of one. All nodes are identified by their fabric addresses.
+ * Elects the cloud node that forms the Akka cluster when no responding node is a member of one. All
+ * nodes are identified by their fabric addresses.
+ *
  * @param known the cloud nodes from the records and the configuration, including this node
  * @param running the cloud nodes whose pods are running; empty if Kubernetes gives no information
- * @param answering the cloud nodes that respond to probes, including this node
+ * @param responding the cloud nodes that respond to probes, including this node
  */
 record SeedElection(
-        IpAddress self, Set<IpAddress> known, Set<IpAddress> running, Set<IpAddress> answering) {
-    /**
-     * The time to wait for cloud nodes that are expected but do not respond.
-     */
-    static final Duration PATIENCE = Duration.ofSeconds(3);
+        IpAddress self, Set<IpAddress> known, Set<IpAddress> running, Set<IpAddress> responding) {
+    /** The time to wait for cloud nodes that are expected but do not respond. */
+    static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * Returns whether this node should form the cluster, which requires the lowest address among the responding nodes.
-     * <p>Without a responding majority, only the node with the lowest of all known addresses may form it. Any other node might be partitioned from a majority, which it would then block.
+     * Returns whether this node should form the cluster, which requires the lowest address among
+     * the responding nodes.
+     *
+     * <p>Without a responding majority, only the node with the lowest of all known addresses may
+     * form it. Any other node might be partitioned from a majority, which it would then block.
      */
-    boolean isOwnTurn(Duration waited) {
+    boolean isElected(Duration waited) {
         // A list that does not include this node describes unrelated pods.
         var expected = running.contains(self) ? running : known;
-        return isFirstOf(answering)
-                && (isFirstOf(known) || 2 * answering.size() > known.size())
-                && (answering.containsAll(expected) || waited.compareTo(PATIENCE) >= 0);
+        return isLowestOf(responding)
+                && (isLowestOf(known) || 2 * responding.size() > known.size())
+                && (responding.containsAll(expected) || waited.compareTo(PEER_TIMEOUT) >= 0);
     }
 
-    private boolean isFirstOf(Set<IpAddress> nodes) {
+    private boolean isLowestOf(Set<IpAddress> nodes) {
         return nodes.stream().allMatch(node -> self.compareTo(node) <= 0);
     }
 }

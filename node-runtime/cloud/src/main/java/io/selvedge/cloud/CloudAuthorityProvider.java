@@ -7,9 +7,9 @@ import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.CloudPeers;
-import io.selvedge.enrollment.AuthorityFolder;
-import io.selvedge.enrollment.Lifetime;
-import io.selvedge.enrollment.Renewer;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.CertificateLifetime;
+import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.Operator;
@@ -24,57 +24,60 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its class path loads the provider as a Java service.
+ * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its
+ * class path loads the provider as a Java service.
  */
 public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     @Override
     public NodeAuthority open(NodeSettings node, NodeAuthority.Host host) throws IOException {
         var settings = AuthoritySettings.of(node);
-        var tokens = TokenSettings.of(node, settings.folders());
-        var lifetime = new Lifetime(node.all().getDuration("authority.certificate-lifetime"));
-        requireObeyed(settings.key(), host.believed().get());
+        var tokens = TokenSettings.of(node, settings.directories());
+        var lifetime =
+                new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
+        requireTrustedKey(settings.key(), host.view().get());
         var objects = new ClusterObjects();
         var authority =
                 CloudAuthority.open(
-                        parts(node, settings, host), host.held(), host.publish(), objects);
-        authority.runs("journal-watch", new JournalWatch(authority::closedFile, host.faults()));
-        var cluster = settings.folders() == null ? null : settings.folders().cluster();
+                        parts(node, settings, host), host.records(), host.publish(), objects);
+        authority.runInBackground(
+                "journal-watch", new JournalMonitor(authority::closedFile, host.faults()));
+        var cluster = settings.directories() == null ? null : settings.directories().cluster();
         if (cluster != null) {
-            authority.runs(
+            authority.runInBackground(
                     "operator",
                     new Operator(objects, new OperatorHost(authority, host, tokens))
-                            .on(cluster.access()));
+                            .loop(cluster.access()));
         }
         if (tokens != null) {
-            authority.runs(
-                    "token-join", new TokenJoinServer(tokens, node, host, authority::wanted));
+            authority.runInBackground(
+                    "token-join", new TokenJoinServer(tokens, node, host, authority::intent));
         }
-        if (settings.folders() != null) {
+        if (settings.directories() != null) {
             var renewer =
-                    new Renewer(
-                            new AuthorityFolder(settings.folders().state()),
+                    new CertificateRenewer(
+                            new AuthorityDirectory(settings.directories().state()),
                             lifetime,
-                            host.courier(),
-                            node.enrolment());
-            authority.runs("renewal", new RenewalRounds(renewer, host));
+                            host.renewalSender(),
+                            node.enrollment());
+            authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
         }
         return authority;
     }
 
     @Override
-    public NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
-            throws IOException {
-        return CloudCdsTraining.open(folder, place, granted);
+    public NodeAuthority openForTraining(
+            Path directory, ClusterSettings clusterSettings, Runnable granted) throws IOException {
+        return CloudCdsTraining.open(directory, clusterSettings, granted);
     }
 
-    private static CloudAuthority.Parts parts(
+    private static CloudAuthority.Parameters parts(
             NodeSettings node, AuthoritySettings settings, NodeAuthority.Host host)
             throws IOException {
         var own = host.identity().grant();
-        var cloud = new CloudGrants(host.believed());
+        var cloud = new CloudGrants(host.view());
         var names = cloud.names();
         names.add(own.name());
-        return new CloudAuthority.Parts(
+        return new CloudAuthority.Parameters(
                 host.identity().subject().cluster(),
                 own.name(),
                 names,
@@ -83,41 +86,46 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                 new CloudAuthority.Api(
                         own.fabricAddress(),
                         node.apiPort(),
-                        TlsStores.in(node.enrolment()),
-                        cloud::hold,
-                        host.seen(),
-                        host.inquiry(),
-                        host.wishes()),
-                settings.folders(),
+                        TlsStores.in(node.enrollment()),
+                        cloud::isCloudNode,
+                        host.lastSeen(),
+                        host.diagnostics(),
+                        host.intentListener()),
+                settings.directories(),
                 peers(node.all().getConfig("bootstrap"), cloud));
     }
 
     private static CloudPeers peers(Config settings, CloudGrants cloud) {
-        var account = Path.of(settings.getString("service-account"));
+        var serviceAccount = Path.of(settings.getString("service-account"));
         try {
             return new CloudPeers(
-                    cloud::machines,
+                    cloud::hostAddresses,
                     settings.getStringList("contact-points").stream()
                             .map(IpAddress::parse)
                             .toList(),
-                    account,
-                    Files.isDirectory(account) ? settings.getString("pod-selector") : "");
-        } catch (IllegalArgumentException wrong) {
+                    serviceAccount,
+                    Files.isDirectory(serviceAccount) ? settings.getString("pod-selector") : "");
+        } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
-                    "selvedge.node.bootstrap.contact-points must be a list of" + " fabric addresses: " + wrong.getMessage(),
-                    wrong);
+                    "selvedge.node.bootstrap.contact-points must be a list of"
+                            + " fabric addresses: "
+                            + invalid.getMessage(),
+                    invalid);
         }
     }
 
     /**
-     * Checks that the fabric trusts the authority key in the given file. Records signed with any other key would appear to be published, but every node would ignore them.
+     * Checks that the fabric trusts the authority key in the given file. Records signed with any
+     * other key would appear to be published, but every node would ignore them.
      */
-    private static void requireObeyed(Path file, View believed) throws IOException {
+    private static void requireTrustedKey(Path file, View view) throws IOException {
         if (Files.exists(file)) {
             var key = RecordKeyFile.read(file).key();
-            if (!believed.isAuthority(key) || believed.isRevoked(key)) {
+            if (!view.isAuthority(key) || view.isRevoked(key)) {
                 throw new IOException(
-                        ("%s contains the key %.8s, which the nodes do not trust as" + " an authority key (or not yet): replace it with the key of" + " the cloud node that publishes the records")
+                        ("%s contains the key %.8s, which the nodes do not trust as"
+                                        + " an authority key (or not yet): replace it with the key of"
+                                        + " the cloud node that publishes the records")
                                 .formatted(file, key));
             }
         }

@@ -5,9 +5,9 @@ package io.selvedge.cloud;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.CloudAuthority;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegisteredNode;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.RecordType;
@@ -24,7 +24,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Starts a throwaway authority for a single-node fabric, so that the build can record the classes that cloud nodes load in a class data sharing (CDS) archive.
+ * Starts a throwaway authority for a single-node fabric, so that the build can record the classes
+ * that cloud nodes load in a class data sharing (CDS) archive.
  */
 public final class CloudCdsTraining {
     private static final String NAME = "train";
@@ -46,52 +47,54 @@ public final class CloudCdsTraining {
 
     private CloudCdsTraining() {}
 
-/**
-     * Creates the authority's files in an empty directory and starts the authority. Runs the callback when the authority has published the node's grant.
+    /**
+     * Creates the authority's files in an empty directory and starts the authority. Runs the
+     * callback when the authority has published the node's grant.
      */
-    public static NodeAuthority open(Path folder, ClusterSettings place, Runnable granted)
+    public static NodeAuthority open(
+            Path directory, ClusterSettings clusterSettings, Runnable onGranted)
             throws IOException {
-        var folders = fill(folder);
+        var directories = createFiles(directory);
         var api =
                 new CloudAuthority.Api(
-                        place.fabricAddress(),
+                        clusterSettings.fabricAddress(),
                         0,
-                        place.stores(),
+                        clusterSettings.stores(),
                         _ -> false,
                         Map::of,
                         _ -> "{\"status\":503}",
                         (_, _) -> {});
         return CloudAuthority.open(
-                new CloudAuthority.Parts(
+                new CloudAuthority.Parameters(
                         NAME,
                         NAME,
-                        folders.key(),
-                        JournalSettings.parse("h2", "", folder),
+                        directories.key(),
+                        JournalSettings.parse("h2", "", directory),
                         api,
-                        folders),
+                        directories),
                 _ -> CompletableFuture.completedFuture(List.of()),
                 records -> {
                     if (records.stream()
                             .anyMatch(each -> each.slot().type().equals(RecordType.NODE_GRANT))) {
-                        granted.run();
+                        onGranted.run();
                     }
                 });
     }
 
-    private static AuthorityFolders fill(Path folder) throws IOException {
+    private static AuthorityDirectories createFiles(Path directory) throws IOException {
         var random = new SecureRandom();
-        var folders =
-                new AuthorityFolders(
-                        Files.createDirectories(folder.resolve("intent")),
-                        Files.createDirectories(folder.resolve("registrations")),
-                        folder);
-        Files.writeString(folders.intent().resolve("all.yaml"), MANIFESTS);
-        AtomicFile.writeSecret(folders.key(), RecordKeys.generate(random).toPem());
+        var directories =
+                new AuthorityDirectories(
+                        Files.createDirectories(directory.resolve("intent")),
+                        Files.createDirectories(directory.resolve("registrations")),
+                        directory);
+        Files.writeString(directories.intent().resolve("all.yaml"), MANIFESTS);
+        AtomicFile.writeSecret(directories.key(), RecordKeys.generate(random).toPem());
         var keys =
                 new NodeKeys(
                         RecordKeys.generate(random).recordKey(), IkeKeys.generate(random).ikeKey());
-        new RegistrationsFolder(folders.registrations())
+        new RegistrationStore(directories.registrations())
                 .put(NAME, new RegisteredNode(keys, new TreeSet<>()));
-        return folders;
+        return directories;
     }
 }

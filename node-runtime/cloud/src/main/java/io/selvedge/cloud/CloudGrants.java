@@ -16,39 +16,36 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Looks up the cloud nodes that have a grant in the node's current view. Thread-safe.
- */
-record CloudGrants(Supplier<View> believed) {
+/** Looks up the cloud nodes that have a grant in the node's current view. Thread-safe. */
+record CloudGrants(Supplier<View> currentView) {
     SortedSet<String> names() {
         return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /**
-     * Returns whether the certificate's key belongs to a current cloud node. Checking the certificate alone is not enough, because it remains valid after its node has been removed.
+     * Returns whether the certificate's key belongs to a current cloud node. Checking the
+     * certificate alone is not enough, because it remains valid after its node has been removed.
      */
-    boolean hold(X509Certificate certificate) {
+    boolean isCloudNode(X509Certificate certificate) {
         var key = IkeKeys.ikeKey(certificate.getPublicKey());
         return all().anyMatch(grant -> grant.ikeKey().equals(key));
     }
 
-    /**
-     * Returns the host addresses of each cloud node, by fabric address.
-     */
-    Map<IpAddress, List<IpAddress>> machines() {
+    /** Returns the host addresses of each cloud node, by fabric address. */
+    Map<IpAddress, List<IpAddress>> hostAddresses() {
         return all().collect(Collectors.toMap(NodeGrant::fabricAddress, this::addresses));
     }
 
     private List<IpAddress> addresses(NodeGrant grant) {
-        var view = believed.get();
+        var view = currentView.get();
         var node = view.nodeAt(grant.fabricAddress());
         var endpoint = node == null ? null : view.endpoint(node);
         return endpoint == null ? grant.publicAddresses() : endpoint.payload().addresses();
     }
 
     private Stream<NodeGrant> all() {
-        return believed.get().grants().values().stream()
-                .map(View.Believed::payload)
+        return currentView.get().grants().values().stream()
+                .map(View.Trusted::payload)
                 .filter(grant -> grant.roles().contains(Role.CLOUD));
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.enrollment.GrantIssuer;
 import io.selvedge.model.RecordKey;
@@ -18,32 +18,34 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
 /**
- * Waits for grants from an authority that runs in the same process, by polling the node's own records. Concurrent callers share the results of each poll. Thread-safe.
+ * Waits for grants from an authority that runs in the same process, by polling the node's own
+ * records. Concurrent callers share the results of each poll. Thread-safe.
  */
 final class InProcessGrantIssuer implements GrantIssuer {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    private final RecordLookup fabric;
+    private final RecordLookup lookup;
     private final RecordKey root;
-    private List<SignedRecord> held = List.of();
-    private long looked = System.nanoTime();
+    private List<SignedRecord> cachedRecords = List.of();
+    private long lastPollNanos = System.nanoTime();
 
-    InProcessGrantIssuer(RecordLookup fabric, RecordKey root) {
+    InProcessGrantIssuer(RecordLookup lookup, RecordKey root) {
         this.root = root;
-        this.fabric = fabric;
+        this.lookup = lookup;
     }
 
     @Override
-    public Published await(AuthorityFolders folders, Predicate<List<SignedRecord>> decided)
+    public Published await(AuthorityDirectories directories, Predicate<List<SignedRecord>> decided)
             throws IOException {
         var authority =
-                RecordKeyFile.read(folders.state().resolve(AuthorityFolders.KEY_FILE)).key();
-        long began = System.nanoTime();
+                RecordKeyFile.read(directories.state().resolve(AuthorityDirectories.KEY_FILE))
+                        .key();
+        long start = System.nanoTime();
         try {
-            for (long now = began; now - began < PATIENCE.toNanos(); now = System.nanoTime()) {
-                Thread.sleep(PAUSE);
-                var records = heldAfter(now, authority);
+            for (long now = start; now - start < TIMEOUT.toNanos(); now = System.nanoTime()) {
+                Thread.sleep(POLL_INTERVAL);
+                var records = recordsSince(now, authority);
                 if (decided.test(records)) {
                     return new Published(records, List.of());
                 }
@@ -51,28 +53,29 @@ final class InProcessGrantIssuer implements GrantIssuer {
             throw new TimeoutException();
         } catch (ExecutionException | TimeoutException undecided) {
             throw new IOException(
-                    "timed out waiting for the authority's decision: run 'selvedge" + " status' on its node, then retry",
+                    "timed out waiting for the authority's decision: run 'selvedge"
+                            + " status' on its node, then retry",
                     undecided);
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new IOException("the cloud node is shutting down: retry later", closed);
+            throw new IOException("the cloud node is shutting down: retry later", interrupted);
         }
     }
 
-    private synchronized List<SignedRecord> heldAfter(long nanos, RecordKey authority)
+    private synchronized List<SignedRecord> recordsSince(long nanos, RecordKey authority)
             throws InterruptedException, ExecutionException, TimeoutException {
-        if (looked - nanos < 0) {
+        if (lastPollNanos - nanos < 0) {
             long now = System.nanoTime();
             var all = new ArrayList<SignedRecord>();
             for (var writer : List.of(root, authority)) {
                 all.addAll(
-                        fabric.of(writer)
+                        lookup.of(writer)
                                 .toCompletableFuture()
-                                .get(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+                                .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
             }
-            held = List.copyOf(all);
-            looked = now;
+            cachedRecords = List.copyOf(all);
+            lastPollNanos = now;
         }
-        return held;
+        return cachedRecords;
     }
 }

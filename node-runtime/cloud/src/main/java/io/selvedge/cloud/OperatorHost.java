@@ -23,28 +23,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the Kubernetes operator access to the cloud node on which it runs.
+ *
  * @param tokens the settings for joining with a token; null if automatic joining is disabled
  */
 record OperatorHost(
         CloudAuthority authority, NodeAuthority.Host host, @Nullable TokenSettings tokens)
         implements Operator.Host {
 
-    private static final String PART = "operator";
+    private static final String FAULT_KEY = "operator";
 
     @Override
-    public boolean isOnDuty() {
-        return authority.isOnDuty();
+    public boolean isLeader() {
+        return authority.isStatusWriter();
     }
 
     @Override
-    public @Nullable Intent wanted() {
-        return authority.wanted();
+    public @Nullable Intent intent() {
+        return authority.intent();
     }
 
     @Override
     public Map<String, NodeGrant> grants() {
         var grants = new HashMap<String, NodeGrant>();
-        host.believed()
+        host.view()
                 .get()
                 .grants()
                 .values()
@@ -53,38 +54,38 @@ record OperatorHost(
     }
 
     @Override
-    public JoinConfig welcome(List<String> edges) throws IOException {
+    public JoinConfig joinConfig(List<String> edges) throws IOException {
         var own = host.identity();
         var audience = TokenSettings.audience(own.subject().cluster());
-        var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(wanted()));
+        var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
         if (tokens == null || hosts.isEmpty()) {
             return new JoinConfig(own.root().hex(), "", audience, Map.of());
         }
         int port = tokens.port();
-        var inviting =
+        var issuer =
                 new InvitationIssuer(
-                        TokenJoinServer.enrolment(tokens, host),
+                        TokenJoinServer.enrollment(tokens, host),
                         hosts.stream().map(each -> each + ":" + port).toList(),
                         own.grant().ikeKey());
         var invitations = new TreeMap<String, String>();
-        inviting.keepInvited(edges, Instant.now())
+        issuer.ensureInvited(edges, Instant.now())
                 .forEach(each -> invitations.put(each.node(), each.token()));
-        return new JoinConfig(own.root().hex(), inviting.entrance().text(), audience, invitations);
+        return new JoinConfig(own.root().hex(), issuer.endpoint().text(), audience, invitations);
     }
 
     @Override
-    public Map<String, NodePollResult.Told> ask() {
-        return NodePollResult.parse(host.inquiry().apply(new DiagnosticsRequest.Checks(null)))
+    public Map<String, NodePollResult.NodeReport> pollNodes() {
+        return NodePollResult.parse(host.diagnostics().apply(new DiagnosticsRequest.Checks(null)))
                 .map(NodePollResult::nodes)
                 .orElseGet(TreeMap::new);
     }
 
     @Override
-    public void trouble(@Nullable String why) {
-        if (why == null) {
-            host.faults().clear(PART);
+    public void reportError(@Nullable String error) {
+        if (error == null) {
+            host.faults().clear(FAULT_KEY);
         } else {
-            host.faults().say(PART, "failed to reconcile pods and IPPools: " + why);
+            host.faults().raise(FAULT_KEY, "failed to reconcile pods and IPPools: " + error);
         }
     }
 }

@@ -21,65 +21,69 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/**
- * An in-memory authority for dry runs, to which several intents can be applied in sequence.
- */
+/** An in-memory authority for dry runs, to which several intents can be applied in sequence. */
 final class DryRunAuthority {
-    private final FabricSnapshot ground;
-    private final List<DecodedRecord> others;
-    private final IntentReconciler feed;
+    private final FabricSnapshot snapshot;
+    private final List<DecodedRecord> nonAuthorityRecords;
+    private final IntentReconciler reconciler;
 
-    DryRunAuthority(FabricSnapshot ground) {
-        this.ground = ground;
-        this.others = ground.saidByOthers();
+    DryRunAuthority(FabricSnapshot snapshot) {
+        this.snapshot = snapshot;
+        this.nonAuthorityRecords = snapshot.nonAuthorityRecords();
         var random = new SplittableRandom(0);
         var authority =
-                new MemoryAuthority(ground.cluster(), new Unsigned(ground.authority()), random);
-        if (ground.isBorn()) {
+                new MemoryAuthority(
+                        snapshot.cluster(), new FakeSigner(snapshot.authority()), random);
+        if (snapshot.isInitialized()) {
             var journal =
                     RebuiltJournal.of(
-                            ground.cluster(), ground.root(), ground.authority(), ground.held());
+                            snapshot.cluster(),
+                            snapshot.root(),
+                            snapshot.authority(),
+                            snapshot.records());
             authority.restore(journal.history());
         }
         // No message is lost in a dry run, so no entity has to repeat its commands.
         var entities = new MemoryEntities(authority, MemoryAuthority::deliver);
-        this.feed = new IntentReconciler(entities, ground.cluster(), random);
+        this.reconciler = new IntentReconciler(entities, snapshot.cluster(), random);
     }
 
     /**
-     * A signer that produces all-zero signatures, so that dry-run records can never pass as real ones.
+     * A signer that produces all-zero signatures, so that dry-run records can never pass as real
+     * ones.
      */
-    private record Unsigned(RecordKey key) implements Signer {
-        private static final Bytes NONE = Bytes.of(new byte[64]);
+    private record FakeSigner(RecordKey key) implements Signer {
+        private static final Bytes ZERO_SIGNATURE = Bytes.of(new byte[64]);
 
         @Override
         public Bytes sign(Bytes bytes) {
-            return NONE;
+            return ZERO_SIGNATURE;
         }
     }
 
     /**
      * The result of applying an intent.
+     *
      * @param view the view of a node that receives all records
      * @param problems the reasons why parts of the intent cannot be fulfilled
      */
-    record Scene(View view, SortedSet<String> problems) {}
+    record Result(View view, SortedSet<String> problems) {}
 
-    /**
-     * Returns the state of the fabric before any intent is applied.
-     */
-    Scene before() {
-        var view = View.of(SignedRecords.decoded(ground.held()), ground.root());
-        return new Scene(view, new TreeSet<>());
+    /** Returns the state of the fabric before any intent is applied. */
+    Result before() {
+        var view = View.of(SignedRecords.decoded(snapshot.records()), snapshot.root());
+        return new Result(view, new TreeSet<>());
     }
 
-    Scene play(Intent intent, SortedMap<String, NodeKeys> keys) {
+    Result apply(Intent intent, SortedMap<String, NodeKeys> keys) {
         try {
-            var problems = feed.fulfil(new IntentReconciler.Wish(intent, keys, new TreeSet<>()));
-            var said = new ArrayList<>(others);
-            feed.published().forEach(record -> record.statement().ifPresent(said::add));
-            return new Scene(View.of(said, ground.root()), problems);
-        } catch (IntentReconciler.Unanswered | InterruptedException never) {
+            var problems =
+                    reconciler.reconcile(
+                            new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
+            var decoded = new ArrayList<>(nonAuthorityRecords);
+            reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
+            return new Result(View.of(decoded, snapshot.root()), problems);
+        } catch (IntentReconciler.NoReplyException | InterruptedException never) {
             throw new IllegalStateException("in-memory entities must respond synchronously", never);
         }
     }

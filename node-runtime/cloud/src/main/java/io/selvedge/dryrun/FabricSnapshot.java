@@ -25,52 +25,54 @@ import java.util.TreeSet;
 
 /**
  * The state of a fabric before a change, used as the starting point of a dry run.
+ *
  * @param root the public key of the root, which anchors trust in all records
  * @param authority the public key of the authority
- * @param held verified records, preferably from a cloud node; if some are missing, the dry run allocates their values again
+ * @param records verified records, preferably from a cloud node; if some are missing, the dry run
+ *     allocates their values again
  * @param keys the registered keys, by node name
  */
 public record FabricSnapshot(
         String cluster,
         RecordKey root,
         RecordKey authority,
-        List<SignedRecord> held,
+        List<SignedRecord> records,
         SortedMap<String, NodeKeys> keys) {
     public FabricSnapshot {
-        held = SignedRecords.newest(held);
+        records = SignedRecords.newest(records);
         keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
     }
 
-    /**
-     * Returns whether the authority has already published the fabric settings.
-     */
-    boolean isBorn() {
-        return held.stream()
+    /** Returns whether the authority has already published the fabric settings. */
+    boolean isInitialized() {
+        return records.stream()
                 .filter(this::isOfAuthority)
                 .anyMatch(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
     }
 
     /**
-     * Returns the names of the nodes that have a grant among the records, even if it is no longer valid.
+     * Returns the names of the nodes that have a grant among the records, even if it is no longer
+     * valid.
      */
-    SortedSet<String> granted() {
+    SortedSet<String> grantedNodes() {
         var names = new TreeSet<String>();
-        SignedRecords.payloads(held, NodeGrant.class).forEach(grant -> names.add(grant.name()));
+        SignedRecords.payloads(records, NodeGrant.class).forEach(grant -> names.add(grant.name()));
         return names;
     }
 
     /**
-     * Returns the records that the authority did not write: those of the root, and those that nodes publish about themselves.
+     * Returns the records that the authority did not write: those of the root, and those that nodes
+     * publish about themselves.
      */
-    List<DecodedRecord> saidByOthers() {
-        var said = new ArrayList<DecodedRecord>();
-        held.stream()
+    List<DecodedRecord> nonAuthorityRecords() {
+        var decoded = new ArrayList<DecodedRecord>();
+        records.stream()
                 .filter(record -> !isOfAuthority(record))
-                .forEach(record -> record.statement().ifPresent(said::add));
-        if (said.stream().noneMatch(one -> one.payload() instanceof TrustBundle)) {
-            said.add(trust());
+                .forEach(record -> record.decode().ifPresent(decoded::add));
+        if (decoded.stream().noneMatch(one -> one.payload() instanceof TrustBundle)) {
+            decoded.add(trust());
         }
-        return said;
+        return decoded;
     }
 
     private DecodedRecord trust() {

@@ -2,59 +2,63 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.Forecast.NodeChange;
-import io.selvedge.dryrun.Forecast.Turn;
+import io.selvedge.dryrun.ChangeForecast.Action;
+import io.selvedge.dryrun.ChangeForecast.NodeChange;
 import io.selvedge.model.Payload.NodeGrant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Describes the difference between two versions of a node's grant for users.
- */
+/** Describes the difference between two versions of a node's grant for users. */
 final class GrantChange {
     private GrantChange() {}
 
     /**
-     * Compares two grants, either of which may be null. Returns null if there is no user-visible difference.
+     * Compares two grants, either of which may be null. Returns null if there is no user-visible
+     * difference.
      */
-    static @Nullable NodeChange of(@Nullable NodeGrant was, @Nullable NodeGrant will) {
-        if (will == null) {
-            return was == null ? null : new NodeChange(Turn.GOES, was.name(), "");
+    static @Nullable NodeChange of(@Nullable NodeGrant before, @Nullable NodeGrant after) {
+        if (after == null) {
+            return before == null ? null : new NodeChange(Action.REMOVE, before.name(), "");
         }
-        if (was == null) {
-            var says =
+        if (before == null) {
+            var details =
                     "%s at site %s, pod CIDRs %s"
-                            .formatted(texts(will.roles()), will.site(), texts(will.podCidrs()));
-            return new NodeChange(Turn.COMES, will.name(), says);
+                            .formatted(texts(after.roles()), after.site(), texts(after.podCidrs()));
+            return new NodeChange(Action.ADD, after.name(), details);
         }
-        var says = new ArrayList<String>();
-        turn(says, "name", was.name(), will.name());
-        turn(says, "roles", texts(was.roles()), texts(will.roles()));
-        turn(says, "site", was.site(), will.site());
-        turn(says, "zone", was.zone(), will.zone());
-        turn(says, "region", was.region(), will.region());
-        turn(says, "pods", texts(was.podCidrs()), texts(will.podCidrs()));
-        turn(says, "addresses", texts(was.publicAddresses()), texts(will.publicAddresses()));
-        turn(says, "port", port(was), port(will));
-        return says.isEmpty()
+        var details = new ArrayList<String>();
+        addIfChanged(details, "name", before.name(), after.name());
+        addIfChanged(details, "roles", texts(before.roles()), texts(after.roles()));
+        addIfChanged(details, "site", before.site(), after.site());
+        addIfChanged(details, "zone", before.zone(), after.zone());
+        addIfChanged(details, "region", before.region(), after.region());
+        addIfChanged(details, "pods", texts(before.podCidrs()), texts(after.podCidrs()));
+        addIfChanged(
+                details,
+                "addresses",
+                texts(before.publicAddresses()),
+                texts(after.publicAddresses()));
+        addIfChanged(details, "port", port(before), port(after));
+        return details.isEmpty()
                 ? null
-                : new NodeChange(Turn.CHANGES, will.name(), String.join(", ", says));
+                : new NodeChange(Action.CHANGE, after.name(), String.join(", ", details));
     }
 
     private static String port(NodeGrant grant) {
         return grant.publicPort() == 0 ? "" : Integer.toString(grant.publicPort());
     }
 
-    private static void turn(List<String> says, String what, String was, String will) {
-        if (!was.equals(will)) {
-            says.add(
+    private static void addIfChanged(
+            List<String> details, String field, String before, String after) {
+        if (!before.equals(after)) {
+            details.add(
                     "%s %s (was %s)"
                             .formatted(
-                                    what,
-                                    will.isEmpty() ? "none" : will,
-                                    was.isEmpty() ? "none" : was));
+                                    field,
+                                    after.isEmpty() ? "none" : after,
+                                    before.isEmpty() ? "none" : before));
         }
     }
 

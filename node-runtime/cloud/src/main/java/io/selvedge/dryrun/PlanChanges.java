@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.Forecast.NodeChange;
-import io.selvedge.dryrun.Forecast.PairChange;
-import io.selvedge.dryrun.Forecast.ResourceChange;
-import io.selvedge.dryrun.Forecast.TunnelChange;
-import io.selvedge.dryrun.Forecast.Turn;
+import io.selvedge.dryrun.ChangeForecast.Action;
+import io.selvedge.dryrun.ChangeForecast.NodeChange;
+import io.selvedge.dryrun.ChangeForecast.PairChange;
+import io.selvedge.dryrun.ChangeForecast.ResourceChange;
+import io.selvedge.dryrun.ChangeForecast.TunnelChange;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
@@ -22,7 +22,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planned;
 import io.selvedge.plan.Resource;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Believed;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,13 +39,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how the plan of every node differs between two views. Each instance can be used only once.
+ * Computes how the plan of every node differs between two views. Each instance can be used only
+ * once.
  */
 final class PlanChanges {
     private final View before;
     private final View after;
-    private final Function<Set<Role>, HostConfig> machines;
-    private final @Nullable Set<Scope> news;
+    private final Function<Set<Role>, HostConfig> hostConfigs;
+    private final @Nullable Set<Scope> changedScopes;
     private final Map<String, String> names = new HashMap<>();
     private final Map<Cidr, String> owners = new HashMap<>();
     private final List<NodeChange> nodes = new ArrayList<>();
@@ -53,14 +54,14 @@ final class PlanChanges {
     private final SortedMap<String, PairChange> pairs = new TreeMap<>();
     private final SortedMap<String, List<ResourceChange>> resources = new TreeMap<>();
 
-    PlanChanges(View before, View after, Function<Set<Role>, HostConfig> machines) {
+    PlanChanges(View before, View after, Function<Set<Role>, HostConfig> hostConfigs) {
         this.before = before;
         this.after = after;
-        this.machines = machines;
-        this.news = news(before, after);
+        this.hostConfigs = hostConfigs;
+        this.changedScopes = changedScopes(before, after);
     }
 
-    Forecast forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
+    ChangeForecast forecast(SortedSet<String> unenrolled, SortedSet<String> problems) {
         var all = new TreeMap<>(before.grants());
         all.putAll(after.grants());
         all.forEach((node, grant) -> {
@@ -68,7 +69,7 @@ final class PlanChanges {
             grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
         });
         all.forEach((node, grant) -> compare(node, grant.payload()));
-        return new Forecast(
+        return new ChangeForecast(
                 nodes,
                 List.copyOf(tunnels.values()),
                 List.copyOf(pairs.values()),
@@ -82,90 +83,95 @@ final class PlanChanges {
         if (change != null) {
             nodes.add(change);
         }
-        if (!hearsOfChange(node)) {
+        if (!isAffected(node)) {
             return;
         }
-        var plans = new IncrementalPlanner(node, machines.apply(grant.roles()));
-        var was = plans.next(before);
-        var will = plans.next(after);
-        if (was.equals(will)) {
+        var plans = new IncrementalPlanner(node, hostConfigs.apply(grant.roles()));
+        var oldPlan = plans.next(before);
+        var newPlan = plans.next(after);
+        if (oldPlan.equals(newPlan)) {
             return;
         }
         var changes = new ArrayList<ResourceChange>();
-        compare("ip", was.ip(), will.ip(), changes);
-        compare("filter", was.filter(), will.filter(), changes);
-        compare("cni", was.cni(), will.cni(), changes);
-        compare("ike", was.relay(), will.relay(), changes);
-        compare("ike", was.direct(), will.direct(), changes);
-        compare("route", routes(was), routes(will), changes);
+        compare("ip", oldPlan.ip(), newPlan.ip(), changes);
+        compare("filter", oldPlan.filter(), newPlan.filter(), changes);
+        compare("cni", oldPlan.cni(), newPlan.cni(), changes);
+        compare("ike", oldPlan.relay(), newPlan.relay(), changes);
+        compare("ike", oldPlan.direct(), newPlan.direct(), changes);
+        compare("route", routes(oldPlan), routes(newPlan), changes);
         if (!changes.isEmpty()) {
             resources.put(grant.name(), changes);
         }
-        comparePairs(node, was.filter(), will.filter());
-        comparePeers(grant.name(), was, will);
+        comparePairs(node, oldPlan.filter(), newPlan.filter());
+        comparePeers(grant.name(), oldPlan, newPlan);
     }
 
     /**
-     * Returns whether the change affects a scope that the node subscribes to. A plan depends only on those scopes, so most changes affect only a few nodes of a large fabric.
+     * Returns whether the change affects a scope that the node subscribes to. A plan depends only
+     * on those scopes, so most changes affect only a few nodes of a large fabric.
      */
-    private boolean hearsOfChange(Subject node) {
-        return news == null
+    private boolean isAffected(Subject node) {
+        return changedScopes == null
                 || Stream.of(before, after)
                         .map(view -> view.subscriptions(node))
-                        .anyMatch(kept -> kept.all() || news.stream().anyMatch(kept::covers));
+                        .anyMatch(subscribed ->
+                                subscribed.all()
+                                        || changedScopes.stream().anyMatch(subscribed::covers));
     }
 
     /**
-     * Returns the scopes whose records differ between the views, or null if the change may affect all scopes.
+     * Returns the scopes whose records differ between the views, or null if the change may affect
+     * all scopes.
      */
-    private static @Nullable Set<Scope> news(View before, View after) {
+    private static @Nullable Set<Scope> changedScopes(View before, View after) {
         if (!Objects.equals(before.settings(), after.settings())
                 || !before.trust().equals(after.trust())) {
             return null;
         }
         var change = after.since(before);
-        var news = new HashSet<Scope>();
-        change.granted().forEach(node -> news.add(new Scope.OfNode(node)));
-        change.sighted().forEach(node -> news.add(new Scope.OfNode(node)));
-        change.communities().forEach(name -> news.add(new Scope.OfCommunity(name)));
-        return news;
+        var changedScopes = new HashSet<Scope>();
+        change.changedGrants().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+        change.changedEndpoints().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+        change.communities().forEach(name -> changedScopes.add(new Scope.OfCommunity(name)));
+        return changedScopes;
     }
 
     private static @Nullable NodeGrant grant(View view, Subject node) {
-        var believed = view.grant(node);
-        return believed == null ? null : believed.payload();
+        var trusted = view.grant(node);
+        return trusted == null ? null : trusted.payload();
     }
 
     private <R extends Resource> void compare(
             String part,
-            SortedMap<String, Planned<R>> was,
-            SortedMap<String, Planned<R>> will,
+            SortedMap<String, Planned<R>> oldPlan,
+            SortedMap<String, Planned<R>> newPlan,
             List<ResourceChange> changes) {
-        was.forEach((key, planned) -> {
-            if (!will.containsKey(key)) {
-                changes.add(change(Turn.GOES, part, planned));
+        oldPlan.forEach((key, planned) -> {
+            if (!newPlan.containsKey(key)) {
+                changes.add(change(Action.REMOVE, part, planned));
             }
         });
-        will.forEach((key, planned) -> {
-            if (!was.containsKey(key)) {
-                changes.add(change(Turn.COMES, part, planned));
+        newPlan.forEach((key, planned) -> {
+            if (!oldPlan.containsKey(key)) {
+                changes.add(change(Action.ADD, part, planned));
             }
         });
     }
 
-    private ResourceChange change(Turn turn, String part, Planned<?> planned) {
+    private ResourceChange change(Action action, String part, Planned<?> planned) {
         return new ResourceChange(
-                turn,
+                action,
                 part,
                 planned.resource().key(),
                 planned.reason().rule(),
-                planned.reason().records().stream().map(this::named).toList());
+                planned.reason().records().stream().map(this::formatRecord).toList());
     }
 
     /**
-     * Formats a record reference with the node name instead of its subject. Omits the version, which is unknown until the record is published.
+     * Formats a record reference with the node name instead of its subject. Omits the version,
+     * which is unknown until the record is published.
      */
-    private String named(String record) {
+    private String formatRecord(String record) {
         int space = record.indexOf(' ');
         int at = record.lastIndexOf('@');
         var subject = record.substring(space + 1, at < 0 ? record.length() : at);
@@ -182,31 +188,33 @@ final class PlanChanges {
     }
 
     /**
-     * Compares the filter pairs for the node's own pods. Ignores the additional pairs that a connector has for relayed traffic.
+     * Compares the filter pairs for the node's own pods. Ignores the additional pairs that a
+     * connector has for relayed traffic.
      */
     private void comparePairs(
             Subject node,
-            SortedMap<String, Planned<FilterResource>> was,
-            SortedMap<String, Planned<FilterResource>> will) {
+            SortedMap<String, Planned<FilterResource>> oldPlan,
+            SortedMap<String, Planned<FilterResource>> newPlan) {
         var own = new TreeSet<Cidr>();
-        for (var grant : new Believed<?>[] {before.grant(node), after.grant(node)}) {
-            if (grant != null && grant.payload() instanceof NodeGrant says) {
-                own.addAll(says.podCidrs());
+        for (var grant : new Trusted<?>[] {before.grant(node), after.grant(node)}) {
+            if (grant != null && grant.payload() instanceof NodeGrant payload) {
+                own.addAll(payload.podCidrs());
             }
         }
-        was.forEach((key, planned) -> {
-            if (!will.containsKey(key)) {
-                note(Turn.GOES, planned, own);
+        oldPlan.forEach((key, planned) -> {
+            if (!newPlan.containsKey(key)) {
+                addPairChange(Action.REMOVE, planned, own);
             }
         });
-        will.forEach((key, planned) -> {
-            if (!was.containsKey(key)) {
-                note(Turn.COMES, planned, own);
+        newPlan.forEach((key, planned) -> {
+            if (!oldPlan.containsKey(key)) {
+                addPairChange(Action.ADD, planned, own);
             }
         });
     }
 
-    private void note(Turn turn, Planned<FilterResource> planned, SortedSet<Cidr> own) {
+    private void addPairChange(
+            Action action, Planned<FilterResource> planned, SortedSet<Cidr> own) {
         if (!(planned.resource() instanceof Pair(var source, var destination))
                 || !own.contains(source)) {
             return;
@@ -216,7 +224,7 @@ final class PlanChanges {
         boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
         var change =
                 new PairChange(
-                        turn,
+                        action,
                         ordered ? from : to,
                         ordered ? to : from,
                         (ordered ? source : destination).toString(),
@@ -227,26 +235,29 @@ final class PlanChanges {
         pairs.put(key, change);
     }
 
-    private void comparePeers(String node, Plan was, Plan will) {
-        var peers = new TreeMap<>(was.peers());
-        peers.putAll(will.peers());
+    private void comparePeers(String node, Plan oldPlan, Plan newPlan) {
+        var peers = new TreeMap<>(oldPlan.peers());
+        peers.putAll(newPlan.peers());
         peers.forEach((subject, peer) -> {
-            var then = will.peers().get(subject);
-            var now = was.peers().get(subject);
-            if (now == null || then == null || !isSame(now, then)) {
-                var turn = now == null ? Turn.COMES : then == null ? Turn.GOES : Turn.CHANGES;
+            var newPeer = newPlan.peers().get(subject);
+            var oldPeer = oldPlan.peers().get(subject);
+            if (oldPeer == null || newPeer == null || !isSame(oldPeer, newPeer)) {
+                var action =
+                        oldPeer == null
+                                ? Action.ADD
+                                : newPeer == null ? Action.REMOVE : Action.CHANGE;
                 var ends = new TreeSet<>(List.of(node, peer.name()));
                 tunnels.put(
                         String.join(" ", ends),
-                        new TunnelChange(turn, ends.first(), ends.last(), peer.reason().rule()));
+                        new TunnelChange(action, ends.first(), ends.last(), peer.reason().rule()));
             }
         });
     }
 
-    private static boolean isSame(PeerPlan now, PeerPlan then) {
-        return now.via() == then.via()
-                && now.kind() == then.kind()
-                && Objects.equals(name(now), name(then));
+    private static boolean isSame(PeerPlan oldPeer, PeerPlan newPeer) {
+        return oldPeer.via() == newPeer.via()
+                && oldPeer.kind() == newPeer.kind()
+                && Objects.equals(name(oldPeer), name(newPeer));
     }
 
     private static String name(PeerPlan peer) {

@@ -9,33 +9,35 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Counts failed join requests per source address, so that an address can be blocked after 20 failures within a minute. Thread-safe.
+ * Counts failed join requests per source address, so that an address can be blocked after 20
+ * failures within a minute. Thread-safe.
  */
 final class AuthFailureLimiter {
-    private static final Duration MINUTE = Duration.ofMinutes(1);
+    private static final Duration WINDOW = Duration.ofMinutes(1);
 
-    private record Count(Instant since, int guesses) {
+    private record Count(Instant since, int failures) {
         /**
-         * Returns whether the counting window is still open. Returns false if the clock was set back to before its start.
+         * Returns whether the counting window is still open. Returns false if the clock was set
+         * back to before its start.
          */
-        boolean isOfLate(Instant now) {
-            return !now.isBefore(since) && now.isBefore(since.plus(MINUTE));
+        boolean isRecent(Instant now) {
+            return !now.isBefore(since) && now.isBefore(since.plus(WINDOW));
         }
     }
 
     private final BoundedCache<InetAddress, Count> counts =
             new BoundedCache<>(FloodLimits.MAX_JOIN_SENDERS);
 
-    synchronized boolean areTooMany(InetAddress from, Instant now) {
+    synchronized boolean isBlocked(InetAddress from, Instant now) {
         var count = counts.get(from);
         return count != null
-                && count.isOfLate(now)
-                && count.guesses() >= FloodLimits.MAX_ENROLL_FAILURES;
+                && count.isRecent(now)
+                && count.failures() >= FloodLimits.MAX_ENROLL_FAILURES;
     }
 
-    synchronized void add(InetAddress from, Instant now) {
+    synchronized void recordFailure(InetAddress from, Instant now) {
         var count = counts.get(from);
-        var open = count != null && count.isOfLate(now) ? count : new Count(now, 0);
-        counts.put(from, new Count(open.since(), open.guesses() + 1));
+        var open = count != null && count.isRecent(now) ? count : new Count(now, 0);
+        counts.put(from, new Count(open.since(), open.failures() + 1));
     }
 }

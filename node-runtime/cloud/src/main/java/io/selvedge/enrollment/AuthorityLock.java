@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.disk.FolderLock;
+import io.selvedge.disk.DirectoryLock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,39 +10,41 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An exclusive lock for changing an authority directory. It excludes both other processes and other threads.
+ * An exclusive lock for changing an authority directory. It excludes both other processes and other
+ * threads.
  */
 final class AuthorityLock implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
-    private static final Duration PAUSE = Duration.ofMillis(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(10);
 
     /**
-     * Serializes the threads of this process. A file lock belongs to the whole process, and is released when any thread closes the file.
+     * Serializes the threads of this process. A file lock belongs to the whole process, and is
+     * released when any thread closes the file.
      */
-    private static final Semaphore THREADS = new Semaphore(1, true);
+    private static final Semaphore THREAD_LOCK = new Semaphore(1, true);
 
-    private final FolderLock process;
+    private final DirectoryLock fileLock;
 
-    private AuthorityLock(FolderLock process) {
-        this.process = process;
+    private AuthorityLock(DirectoryLock fileLock) {
+        this.fileLock = fileLock;
     }
 
-    static AuthorityLock take(Path folder) throws IOException {
-        long until = System.nanoTime() + PATIENCE.toNanos();
-        THREADS.acquireUninterruptibly();
+    static AuthorityLock acquire(Path directory) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        THREAD_LOCK.acquireUninterruptibly();
         try {
             do {
-                var lock = FolderLock.tryTake(folder);
+                var lock = DirectoryLock.tryAcquire(directory);
                 if (lock != null) {
                     return new AuthorityLock(lock);
                 }
-                LockSupport.parkNanos(PAUSE.toNanos());
-            } while (System.nanoTime() - until < 0);
+                LockSupport.parkNanos(RETRY_DELAY.toNanos());
+            } while (System.nanoTime() - deadline < 0);
             throw new IOException(
                     "%s is locked by another enrollment; try again in a minute"
-                            .formatted(folder));
+                            .formatted(directory));
         } catch (IOException | RuntimeException failed) {
-            THREADS.release();
+            THREAD_LOCK.release();
             throw failed;
         }
     }
@@ -50,9 +52,9 @@ final class AuthorityLock implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try {
-            process.close();
+            fileLock.close();
         } finally {
-            THREADS.release();
+            THREAD_LOCK.release();
         }
     }
 }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.disk.SecretFolder;
+import io.selvedge.disk.SecretDirectory;
 import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -21,160 +21,159 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the replacement of the CA for node certificates. The state is stored in the {@code rollover} subdirectory of the authority directory. Each step ends with a single atomic file change, and only after all nodes have completed the step.
+ * Tracks the replacement of the CA for node certificates. The state is stored in the {@code
+ * rollover} subdirectory of the authority directory. Each step ends with a single atomic file
+ * change, and only after all nodes have completed the step.
  */
-public record CaRollover(AuthorityFolder authority) {
+public record CaRollover(AuthorityDirectory authority) {
     private static final String NEXT_KEY = "next.key";
-    private static final String NEXT = "next.crt";
-    private static final String FORMER = "former.crt";
+    private static final String NEXT_CERTIFICATE = "next.crt";
+    private static final String PREVIOUS_CERTIFICATE = "former.crt";
 
-    /**
-     * The steps of a rollover, in order.
-     */
+    /** The steps of a rollover, in order. */
     public enum Step {
-        /**
-         * Nodes add the new CA to the CAs that they trust.
-         */
+        /** Nodes add the new CA to the CAs that they trust. */
         ADD,
-        /**
-         * Nodes receive certificates from the new CA.
-         */
+        /** Nodes receive certificates from the new CA. */
         REISSUE,
-        /**
-         * Nodes stop trusting the old CA.
-         */
+        /** Nodes stop trusting the old CA. */
         DROP,
-        /**
-         * No rollover is in progress.
-         */
+        /** No rollover is in progress. */
         NONE
     }
 
     public Step step() {
-        if (has(FORMER)) {
+        if (has(PREVIOUS_CERTIFICATE)) {
             return Step.REISSUE;
         }
-        if (has(NEXT)) {
+        if (has(NEXT_CERTIFICATE)) {
             return Step.ADD;
         }
-        return Files.exists(folder()) ? Step.DROP : Step.NONE;
+        return Files.exists(directory()) ? Step.DROP : Step.NONE;
     }
 
     /**
-     * Creates the new CA, unless a rollover is already in progress. The running authority performs the remaining steps.
+     * Creates the new CA, unless a rollover is already in progress. The running authority performs
+     * the remaining steps.
      */
-    public void begin(Instant now) throws IOException {
-        try (var _ = authority.take()) {
+    public void start(Instant now) throws IOException {
+        try (var _ = authority.lock()) {
             if (step() == Step.NONE) {
                 var next = CertificateAuthority.create(authority.fabric(), now, new SecureRandom());
-                var made = SecretFolder.begin(folder());
-                made.put(NEXT_KEY, next.keyPem());
-                made.put(NEXT, next.certificatePem());
-                made.finish();
+                var created = SecretDirectory.begin(directory());
+                created.put(NEXT_KEY, next.keyPem());
+                created.put(NEXT_CERTIFICATE, next.certificatePem());
+                created.finish();
             }
         }
     }
 
-    /**
-     * Completes the current step and moves to the next one.
-     */
+    /** Completes the current step and moves to the next one. */
     void advance() throws IOException {
         switch (step()) {
             case ADD ->
                     AtomicFile.writeSecret(
-                            folder().resolve(FORMER), authority.issuer().certificatePem());
+                            directory().resolve(PREVIOUS_CERTIFICATE),
+                            authority.issuer().certificatePem());
             case REISSUE -> {
-                settle();
-                AtomicFile.delete(folder().resolve(FORMER));
+                promoteNewCa();
+                AtomicFile.delete(directory().resolve(PREVIOUS_CERTIFICATE));
             }
             case DROP -> {
-                try (var files = Files.list(folder())) {
+                try (var files = Files.list(directory())) {
                     for (var file : files.toList()) {
                         Files.delete(file);
                     }
                 }
-                AtomicFile.delete(folder());
+                AtomicFile.delete(directory());
             }
             case NONE -> {}
         }
     }
 
     /**
-     * Moves the new CA to the regular CA files, where backups include it, once it has started to issue certificates.
+     * Moves the new CA to the regular CA files, where backups include it, once it has started to
+     * issue certificates.
      */
-    void settle() throws IOException {
-        var next = unsettled();
+    void promoteNewCa() throws IOException {
+        var next = unpromotedCa();
         if (next != null) {
             AtomicFile.writeSecret(
-                    authority.folder().resolve(AuthorityFolders.CA_KEY), next.keyPem());
+                    authority.path().resolve(AuthorityDirectories.CA_KEY), next.keyPem());
             AtomicFile.writeSecret(
-                    authority.folder().resolve(AuthorityFolders.CA_CERTIFICATE),
+                    authority.path().resolve(AuthorityDirectories.CA_CERTIFICATE),
                     next.certificatePem());
-            AtomicFile.delete(folder().resolve(NEXT));
+            AtomicFile.delete(directory().resolve(NEXT_CERTIFICATE));
         }
     }
 
     /**
-     * Returns the new CA if it already issues certificates but may not be completely moved to the regular CA files. Returns null otherwise.
+     * Returns the new CA if it already issues certificates but may not be completely moved to the
+     * regular CA files. Returns null otherwise.
      */
-    @Nullable CertificateAuthority unsettled() throws IOException {
-        return has(FORMER) && has(NEXT)
-                ? CertificateAuthority.fromPem(text(NEXT_KEY), text(NEXT))
+    @Nullable CertificateAuthority unpromotedCa() throws IOException {
+        return has(PREVIOUS_CERTIFICATE) && has(NEXT_CERTIFICATE)
+                ? CertificateAuthority.fromPem(text(NEXT_KEY), text(NEXT_CERTIFICATE))
                 : null;
     }
 
     /**
-     * Returns the CA certificates that nodes must trust in the current step. The issuing CA comes first.
+     * Returns the CA certificates that nodes must trust in the current step. The issuing CA comes
+     * first.
      */
     List<X509Certificate> trusted() throws IOException {
         var issuer = authority.issuer().certificate();
         return switch (step()) {
-            case ADD -> List.of(issuer, Certificates.fromPem(text(NEXT)));
-            case REISSUE -> List.of(issuer, Certificates.fromPem(text(FORMER)));
+            case ADD -> List.of(issuer, Certificates.fromPem(text(NEXT_CERTIFICATE)));
+            case REISSUE -> List.of(issuer, Certificates.fromPem(text(PREVIOUS_CERTIFICATE)));
             case DROP, NONE -> List.of(issuer);
         };
     }
 
     /**
-     * Fails unless the authority's CAs match those that a node's enrollment directory trusts. Distributing a CA that replaced a lost one, or that predates a rollover, would stop nodes from authenticating each other.
+     * Fails unless the authority's CAs match those that a node's enrollment directory trusts.
+     * Distributing a CA that replaced a lost one, or that predates a rollover, would stop nodes
+     * from authenticating each other.
      */
-    public void requireBelievedBy(Path enrolment) throws IOException {
-        var own = TlsContexts.trusted(TlsStores.in(enrolment));
+    public void requireTrustedBy(Path enrollmentDir) throws IOException {
+        var own = TlsContexts.trusted(TlsStores.in(enrollmentDir));
         var trusted = trusted();
         if (!own.contains(trusted.getFirst())
                 || (step() != Step.DROP && !trusted.containsAll(own))) {
             throw new IOException(
-                    ("the CAs in %s do not match the CAs that this node trusts; see" + " the section about a lost CA in docs/authority-backup.md")
-                            .formatted(authority.folder()));
+                    ("the CAs in %s do not match the CAs that this node trusts; see"
+                                    + " the section about a lost CA in docs/authority-backup.md")
+                            .formatted(authority.path()));
         }
     }
 
     /**
-     * Returns whether a node has not yet completed the step. A node with new keys is treated as a different node.
+     * Returns whether a node has not yet completed the step. A node with new keys is treated as a
+     * different node.
      */
     public boolean waitsFor(NodeGrant node, Step step) {
-        return step != Step.NONE && !has(mark(node, step));
+        return step != Step.NONE && !has(markerFile(node, step));
     }
 
-    void made(NodeGrant node, Step step) throws IOException {
+    void markCompleted(NodeGrant node, Step step) throws IOException {
         if (step != Step.NONE) {
-            AtomicFile.write(folder().resolve(mark(node, step)), node.name() + "\n");
+            AtomicFile.write(directory().resolve(markerFile(node, step)), node.name() + "\n");
         }
     }
 
-    private static String mark(NodeGrant node, Step step) {
+    private static String markerFile(NodeGrant node, Step step) {
         return step + "." + node.recordKey().hex();
     }
 
     private boolean has(String file) {
-        return Files.exists(folder().resolve(file));
+        return Files.exists(directory().resolve(file));
     }
 
     private String text(String file) throws IOException {
-        return SecretFile.text(folder().resolve(file));
+        return SecretFile.text(directory().resolve(file));
     }
 
-    private Path folder() {
-        return authority.folder().resolve("rollover");
+    private Path directory() {
+        return authority.path().resolve("rollover");
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinEndpoint;
 import io.selvedge.model.Bytes;
@@ -25,66 +25,75 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Creates invitations for nodes that the manifests declare.
- * @param askAt the addresses of the join listener, as {@code host:port}
- * @param server the public key with which the join listener authenticates itself
+ *
+ * @param joinAddresses the addresses of the join listener, as {@code host:port}
+ * @param serverKey the public key with which the join listener authenticates itself
  */
-public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeKey server) {
+public record InvitationIssuer(
+        NodeEnrollment enrollment, List<String> joinAddresses, IkeKey serverKey) {
     private static final int SECRET_BYTES = 16;
 
     /**
-     * The maximum validity of an invitation. It is limited because anyone who obtains a valid invitation can join as that node.
+     * The maximum validity of an invitation. It is limited because anyone who obtains a valid
+     * invitation can join as that node.
      */
-    private static final Duration VALID_MAX = Duration.ofDays(30);
+    private static final Duration MAX_VALIDITY = Duration.ofDays(30);
 
     /**
-     * The validity of an automatically created invitation. A new invitation replaces it when it expires.
+     * The validity of an automatically created invitation. A new invitation replaces it when it
+     * expires.
      */
-    private static final Duration KEPT = Duration.ofDays(1);
+    private static final Duration AUTO_VALIDITY = Duration.ofDays(1);
 
     public InvitationIssuer {
-        askAt = List.copyOf(askAt);
+        joinAddresses = List.copyOf(joinAddresses);
     }
 
-    /**
-     * Invites a node that has no valid keys. Replaces any previous invitation for the node.
-     */
-    public Invitation invite(String node, Duration valid, Instant now) throws IOException {
-        if (valid.compareTo(VALID_MAX) > 0) {
+    /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
+    public Invitation invite(String node, Duration validity, Instant now) throws IOException {
+        if (validity.compareTo(MAX_VALIDITY) > 0) {
             throw new IllegalArgumentException(
-                    ("an invitation can be valid for at most %d days, because anyone" + " who obtains it can join as the node")
-                            .formatted(VALID_MAX.toDays()));
+                    ("an invitation can be valid for at most %d days, because anyone"
+                                    + " who obtains it can join as the node")
+                            .formatted(MAX_VALIDITY.toDays()));
         }
-        var authority = enrolment.authority();
-        enrolment.requireDeclared(enrolment.standing(), Set.of(node));
-        if (new RegistrationsFolder(authority.registrations()).of(node).standing() != null) {
+        var authority = enrollment.authority();
+        enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
+        if (new RegistrationStore(authority.registrations()).of(node).validKeys() != null) {
             throw new IOException(
-                    authority.invitations().of(node).filter(it -> it.stands(now)).isPresent()
-                            ? ("%s has already used its invitation and may still be" + " waiting for the response; run 'selvedge invite'" + " without a name to resume serving it")
+                    authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
+                            ? ("%s has already used its invitation and may still be"
+                                            + " waiting for the response; run 'selvedge invite'"
+                                            + " without a name to resume serving it")
                                     .formatted(node)
-                            : ("%s is already enrolled; to let it join again, first" + " run 'selvedge revoke %s'")
+                            : ("%s is already enrolled; to let it join again, first"
+                                            + " run 'selvedge revoke %s'")
                                     .formatted(node, node));
         }
         var random = new byte[SECRET_BYTES];
         new SecureRandom().nextBytes(random);
         var secret = Bytes.of(random);
-        var until = Instant.ofEpochSecond(now.plus(valid).getEpochSecond());
+        var until = Instant.ofEpochSecond(now.plus(validity).getEpochSecond());
         authority.invitations().put(InvitationState.of(node, secret, until));
-        return entrance().inviting(node, until, secret);
+        return endpoint().invitationFor(node, until, secret);
     }
 
     /**
-     * Returns invitations for those of the given nodes that have not joined yet, creating them as needed. The same invitations are returned until they expire, even after a restart. Skips nodes that an operator invited manually, and revoked nodes until {@link #readmit} is called.
+     * Returns invitations for those of the given nodes that have not joined yet, creating them as
+     * needed. The same invitations are returned until they expire, even after a restart. Skips
+     * nodes that an operator invited manually, and revoked nodes until {@link #readmit} is called.
      */
-    public List<Invitation> keepInvited(Collection<String> nodes, Instant now) throws IOException {
-        var authority = enrolment.authority();
-        var entrance = entrance();
+    public List<Invitation> ensureInvited(Collection<String> nodes, Instant now)
+            throws IOException {
+        var authority = enrollment.authority();
+        var endpoint = endpoint();
         var key = authority.keyPem();
-        var kept = new ArrayList<Invitation>();
+        var invitations = new ArrayList<Invitation>();
         for (var node : nodes) {
-            if (isDue(node, now)) {
-                try (var _ = authority.take()) {
-                    if (isDue(node, now)) {
-                        var until = now.plus(KEPT).truncatedTo(ChronoUnit.SECONDS);
+            if (needsInvitation(node, now)) {
+                try (var _ = authority.lock()) {
+                    if (needsInvitation(node, now)) {
+                        var until = now.plus(AUTO_VALIDITY).truncatedTo(ChronoUnit.SECONDS);
                         authority
                                 .invitations()
                                 .put(InvitationState.of(node, secret(key, node, until), until));
@@ -94,25 +103,27 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
             authority
                     .invitations()
                     .of(node)
-                    .filter(it -> it.stands(now) && it.isSecret(secret(key, node, it.until())))
+                    .filter(it ->
+                            it.isPending(now) && it.matchesSecret(secret(key, node, it.until())))
                     .ifPresent(it ->
-                            kept.add(
-                                    entrance.inviting(
+                            invitations.add(
+                                    endpoint.invitationFor(
                                             node, it.until(), secret(key, node, it.until()))));
         }
-        return kept;
+        return invitations;
     }
 
-    private boolean isDue(String node, Instant now) throws IOException {
-        var authority = enrolment.authority();
-        var registered = new RegistrationsFolder(authority.registrations()).of(node);
-        return registered.standing() == null
+    private boolean needsInvitation(String node, Instant now) throws IOException {
+        var authority = enrollment.authority();
+        var registered = new RegistrationStore(authority.registrations()).of(node);
+        return registered.validKeys() == null
                 && TokenPolicy.read(authority, node).admits(registered.revoked())
-                && authority.invitations().of(node).filter(it -> it.stands(now)).isEmpty();
+                && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
     }
 
     /**
-     * Derives an invitation's secret from the authority's key, so that the secret does not have to be stored.
+     * Derives an invitation's secret from the authority's key, so that the secret does not have to
+     * be stored.
      */
     private static Bytes secret(String key, String node, Instant until) {
         try {
@@ -128,35 +139,32 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
         }
     }
 
-    /**
-     * Allows a revoked node to join again with tokens that are issued from now on.
-     */
+    /** Allows a revoked node to join again with tokens that are issued from now on. */
     public void readmit(String node, Instant now) throws IOException {
-        var authority = enrolment.authority();
-        enrolment.requireDeclared(enrolment.standing(), Set.of(node));
-        try (var _ = authority.take()) {
-            var revoked = new RegistrationsFolder(authority.registrations()).of(node).revoked();
+        var authority = enrollment.authority();
+        enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
+        try (var _ = authority.lock()) {
+            var revoked = new RegistrationStore(authority.registrations()).of(node).revoked();
             new TokenPolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
         }
     }
 
     /**
-     * Returns the addresses and fingerprints that a host needs in order to join. They contain no secret.
+     * Returns the addresses and fingerprints that a host needs in order to join. They contain no
+     * secret.
      */
-    public JoinEndpoint entrance() throws IOException {
-        var authority = enrolment.authority();
+    public JoinEndpoint endpoint() throws IOException {
+        var authority = enrollment.authority();
         return new JoinEndpoint(
                 authority.fabric(),
-                askAt,
-                Invitation.fingerprint(server),
+                joinAddresses,
+                Invitation.fingerprint(serverKey),
                 authority.root(),
                 authority.signer().key(),
                 authority.caFingerprint());
     }
 
-    /**
-     * Returns the public addresses of a node according to the manifests.
-     */
+    /** Returns the public addresses of a node according to the manifests. */
     public static List<String> hosts(String node, Intent intent) {
         var declared = intent.nodes().get(node);
         return intent
@@ -168,9 +176,7 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
                 .toList();
     }
 
-    /**
-     * Formats an address for use in {@code host:port}, with brackets around an IPv6 address.
-     */
+    /** Formats an address for use in {@code host:port}, with brackets around an IPv6 address. */
     public static String host(IpAddress address) {
         var text = address.toString();
         return text.contains(":") ? "[" + text + "]" : text;

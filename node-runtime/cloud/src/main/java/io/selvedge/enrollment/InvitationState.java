@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.join.Fields;
-import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinFields;
+import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 import io.selvedge.replication.record.Sha256;
@@ -12,8 +12,11 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's stored state of an invitation. It contains a hash of the secret, not the secret itself.
- * @param usedBy the key of the first host that used the invitation, which is the only key accepted afterwards; null while the invitation is unused
+ * The authority's stored state of an invitation. It contains a hash of the secret, not the secret
+ * itself.
+ *
+ * @param usedBy the key of the first host that used the invitation, which is the only key accepted
+ *     afterwards; null while the invitation is unused
  * @param hasJoined whether the node has confirmed that it received the join response
  */
 public record InvitationState(
@@ -26,29 +29,31 @@ public record InvitationState(
         return new InvitationState(node, Sha256.of(secret), until, null, false);
     }
 
-    /**
-     * Returns whether the invitation can still be used for a first or repeated join request.
-     */
-    public boolean stands(Instant now) {
+    /** Returns whether the invitation can still be used for a first or repeated join request. */
+    public boolean isPending(Instant now) {
         return !hasJoined && now.isBefore(until);
     }
 
-    boolean isSecret(Bytes secret) {
+    boolean matchesSecret(Bytes secret) {
         return MessageDigest.isEqual(secretHash.toArray(), Sha256.of(secret).toArray());
     }
 
     /**
-     * Returns the state after a join request with the given key. The same key may retry, but any other key is rejected.
+     * Returns the state after a join request with the given key. The same key may retry, but any
+     * other key is rejected.
      */
-    InvitationState usedBy(RecordKey key, Instant now) throws JoinRefused {
+    InvitationState usedBy(RecordKey key, Instant now) throws JoinRejectedException {
         if (!now.isBefore(until)) {
-            throw new JoinRefused(
-                    ("this invitation expired at %s (the time is now %s); invite %s" + " again with 'selvedge invite %s'")
+            throw new JoinRejectedException(
+                    ("this invitation expired at %s (the time is now %s); invite %s"
+                                    + " again with 'selvedge invite %s'")
                             .formatted(until, now, node, node));
         }
         if (usedBy != null && !usedBy.equals(key)) {
-            throw new JoinRefused(
-                    ("this invitation was already used by a host with key %.8s. If" + " that host is not yours, run 'selvedge revoke %s'. Then invite" + " %s again")
+            throw new JoinRejectedException(
+                    ("this invitation was already used by a host with key %.8s. If"
+                                    + " that host is not yours, run 'selvedge revoke %s'. Then invite"
+                                    + " %s again")
                             .formatted(usedBy, node, node));
         }
         return new InvitationState(node, secretHash, until, key, hasJoined);
@@ -59,7 +64,7 @@ public record InvitationState(
     }
 
     static InvitationState parse(String node, String text) {
-        var fields = Fields.parse(text);
+        var fields = JoinFields.parse(text);
         return new InvitationState(
                 node,
                 fields.bytes("secret-hash"),
@@ -69,7 +74,7 @@ public record InvitationState(
     }
 
     String text() {
-        var fields = Fields.none().with("secret-hash", secretHash).with("until", until);
+        var fields = JoinFields.empty().with("secret-hash", secretHash).with("until", until);
         var used = usedBy == null ? fields : fields.with("used-by", usedBy.bytes());
         return (hasJoined ? used.with("joined", "yes") : used).text();
     }

@@ -6,9 +6,9 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
-import io.selvedge.disk.FolderLock;
+import io.selvedge.disk.DirectoryLock;
 import io.selvedge.join.JoinClient;
-import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.ratelimit.FloodLimits;
@@ -24,53 +24,57 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTPS server, on a dedicated port, for join requests from hosts that have an invitation or a token. Requests are never logged, because they contain secrets. Only the reasons for rejections are logged.
+ * An HTTPS server, on a dedicated port, for join requests from hosts that have an invitation or a
+ * token. Requests are never logged, because they contain secrets. Only the reasons for rejections
+ * are logged.
  */
 public final class JoinListener implements AutoCloseable {
     private static final int OK = 200;
-    private static final int WRONG = 400;
-    private static final int REFUSED = 403;
+    private static final int BAD_REQUEST = 400;
+    private static final int FORBIDDEN = 403;
     private static final int NOT_FOUND = 404;
-    private static final int TOO_MANY = 429;
+    private static final int TOO_MANY_REQUESTS = 429;
     private static final int UNAVAILABLE = 503;
 
     /**
-     * The timeout for receiving a request. It is short, because a slow client occupies a connection.
+     * The timeout for receiving a request. It is short, because a slow client occupies a
+     * connection.
      */
-    private static final Duration REQUEST = Duration.ofSeconds(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-    private final FolderLock right;
+    private final DirectoryLock lock;
     private final HttpsServer server;
     private final ExecutorService threads;
-    private final Registrar registrar;
+    private final JoinRegistrar registrar;
     private final TokenAdmission tokens;
-    private final RefusalLog refusals;
-    private final AuthFailureLimiter guesses = new AuthFailureLimiter();
+    private final JoinRejectionLog rejections;
+    private final AuthFailureLimiter failureLimiter = new AuthFailureLimiter();
     private final InstantSource clock;
 
     private JoinListener(
-            FolderLock right,
+            DirectoryLock lock,
             HttpsServer server,
-            NodeEnrolment enrolment,
+            NodeEnrollment enrollment,
             TokenAdmission tokens,
             InstantSource clock) {
-        this.right = right;
+        this.lock = lock;
         this.server = server;
         this.threads = Executors.newVirtualThreadPerTaskExecutor();
-        this.registrar = new Registrar(enrolment, clock);
+        this.registrar = new JoinRegistrar(enrollment, clock);
         this.tokens = tokens;
-        this.refusals = new RefusalLog(enrolment.authority());
+        this.rejections = new JoinRejectionLog(enrollment.authority());
         this.clock = clock;
     }
 
     /**
      * Starts the server. Returns null if another process is already serving join requests.
+     *
      * @param tls the TLS context, whose certificate must have the key that invitations pin
      */
     public static @Nullable JoinListener open(
             InetSocketAddress address,
             SSLContext tls,
-            NodeEnrolment enrolment,
+            NodeEnrollment enrollment,
             TokenAdmission tokens,
             InstantSource clock)
             throws IOException {
@@ -78,9 +82,10 @@ public final class JoinListener implements AutoCloseable {
         System.setProperty(
                 "jdk.httpserver.maxConnections",
                 String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
-        System.setProperty("sun.net.httpserver.maxReqTime", String.valueOf(REQUEST.toSeconds()));
-        var right = enrolment.authority().invitations().take();
-        if (right == null) {
+        System.setProperty(
+                "sun.net.httpserver.maxReqTime", String.valueOf(REQUEST_TIMEOUT.toSeconds()));
+        var lock = enrollment.authority().invitations().tryLock();
+        if (lock == null) {
             return null;
         }
         try {
@@ -89,20 +94,20 @@ public final class JoinListener implements AutoCloseable {
                     new HttpsConfigurator(tls) {
                         @Override
                         public void configure(HttpsParameters parameters) {
-                            parameters.setSSLParameters(TlsContexts.newestAlone());
+                            parameters.setSSLParameters(TlsContexts.tls13Only());
                         }
                     });
-            var listener = new JoinListener(right, server, enrolment, tokens, clock);
+            var listener = new JoinListener(lock, server, enrollment, tokens, clock);
             server.setExecutor(listener.threads);
-            server.createContext("/", listener::answer);
+            server.createContext("/", listener::handle);
             server.start();
             return listener;
-        } catch (IOException taken) {
-            right.close();
+        } catch (IOException bindFailure) {
+            lock.close();
             throw new IOException(
                     "cannot listen on port %d (%s); choose another port"
-                            .formatted(address.getPort(), taken.getMessage()),
-                    taken);
+                            .formatted(address.getPort(), bindFailure.getMessage()),
+                    bindFailure);
         }
     }
 
@@ -114,12 +119,12 @@ public final class JoinListener implements AutoCloseable {
     public void close() throws IOException {
         server.stop(1);
         threads.shutdownNow();
-        right.close();
+        lock.close();
     }
 
     private record Reply(int status, String text) {}
 
-    private void answer(HttpExchange exchange) throws IOException {
+    private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             var reply = reply(exchange);
             byte[] body = reply.text().getBytes(StandardCharsets.UTF_8);
@@ -131,8 +136,10 @@ public final class JoinListener implements AutoCloseable {
 
     private Reply reply(HttpExchange exchange) throws IOException {
         var from = exchange.getRemoteAddress().getAddress();
-        if (guesses.areTooMany(from, clock.instant())) {
-            return new Reply(TOO_MANY, "too many failed requests from this address; try again in a minute");
+        if (failureLimiter.isBlocked(from, clock.instant())) {
+            return new Reply(
+                    TOO_MANY_REQUESTS,
+                    "too many failed requests from this address; try again in a minute");
         }
         byte[] body = exchange.getRequestBody().readNBytes(JoinRequest.SIZE_MAX + 1);
         try {
@@ -141,34 +148,34 @@ public final class JoinListener implements AutoCloseable {
             }
             var request = JoinRequest.parse(new String(body, StandardCharsets.UTF_8));
             return reply(exchange, request, from);
-        } catch (IllegalArgumentException wrong) {
-            guesses.add(from, clock.instant());
-            return new Reply(WRONG, "invalid join request: " + wrong.getMessage());
+        } catch (IllegalArgumentException invalid) {
+            failureLimiter.recordFailure(from, clock.instant());
+            return new Reply(BAD_REQUEST, "invalid join request: " + invalid.getMessage());
 
-        } catch (IOException mayPass) {
-            return new Reply(UNAVAILABLE, String.valueOf(mayPass.getMessage()));
+        } catch (IOException temporary) {
+            return new Reply(UNAVAILABLE, String.valueOf(temporary.getMessage()));
         }
     }
 
     private Reply reply(HttpExchange exchange, JoinRequest request, InetAddress from)
             throws IOException {
         try {
-            registrar.requireCa(exchange.getRequestHeaders().getFirst(JoinClient.CA));
+            registrar.requireCa(exchange.getRequestHeaders().getFirst(JoinClient.CA_HEADER));
             return switch (exchange.getRequestURI().getPath()) {
                 case JoinClient.JOIN -> new Reply(OK, registrar.admit(request).text());
                 case JoinClient.BY_TOKEN ->
-                        new Reply(OK, registrar.admit(request, tokens.of(request)).text());
+                        new Reply(OK, registrar.admit(request, tokens.verify(request)).text());
                 case JoinClient.JOINED -> {
-                    registrar.close(request);
+                    registrar.confirmJoined(request);
                     yield new Reply(OK, "");
                 }
                 default -> new Reply(NOT_FOUND, "not found");
             };
-        } catch (JoinRefused refused) {
-            var reason = String.valueOf(refused.getMessage());
-            guesses.add(from, clock.instant());
-            refusals.add(clock.instant(), from, request.node(), reason);
-            return new Reply(REFUSED, reason);
+        } catch (JoinRejectedException rejected) {
+            var reason = String.valueOf(rejected.getMessage());
+            failureLimiter.recordFailure(from, clock.instant());
+            rejections.add(clock.instant(), from, request.node(), reason);
+            return new Reply(FORBIDDEN, reason);
         }
     }
 }

@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A node and its enrollment state, as listed by {@code selvedge nodes}.
+ *
  * @param site the node's site, or empty if none is set
  * @param fabricAddress the node's fabric address, or null if it has no grant
- * @param certificateUntil the expiry time of the node's certificate, or null if the certificate is not stored here
+ * @param certificateUntil the expiry time of the node's certificate, or null if the certificate is
+ *     not stored here
  * @param recordKey the node's registered record key, or null if it has none
  */
 public record ListedNode(
@@ -36,26 +38,16 @@ public record ListedNode(
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
     }
 
-    /**
-     * The enrollment states, in the order in which a node passes through them.
-     */
+    /** The enrollment states, in the order in which a node passes through them. */
     public enum Stage {
-        /**
-         * The node is only declared in the manifests.
-         */
-        WANTED,
-        /**
-         * The node has a pending invitation.
-         */
+        /** The node is only declared in the manifests. */
+        DECLARED,
+        /** The node has a pending invitation. */
         INVITED,
-        /**
-         * The node's keys are registered, but the authority has not issued a grant yet.
-         */
+        /** The node's keys are registered, but the authority has not issued a grant yet. */
         ENROLLED,
         GRANTED,
-        /**
-         * The node's latest keys are revoked.
-         */
+        /** The node's latest keys are revoked. */
         REVOKED;
 
         @Override
@@ -65,16 +57,18 @@ public record ListedNode(
     }
 
     /**
-     * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no keys.
+     * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no
+     * keys.
      */
     public @Nullable String ikeFingerprint() {
         return ikeKey == null ? null : Invitation.fingerprint(ikeKey).hex();
     }
 
     /**
-     * Returns whether the text is a prefix, at least eight hex digits long, of the node's record key or IKE key fingerprint.
+     * Returns whether the text is a prefix, at least eight hex digits long, of the node's record
+     * key or IKE key fingerprint.
      */
-    public boolean hasKey(String hex) {
+    public boolean hasKeyPrefix(String hex) {
         return hex.length() >= 8
                 && Stream.of(
                                 Objects.toString(recordKey, ""),

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.enrollment.ListedNode.Stage;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
@@ -22,16 +22,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists the current, future and revoked nodes of a fabric with their enrollment state.
+ *
  * @param registered the registered keys of the nodes
  * @param invited the names of the nodes that have a pending invitation
- * @param believed the view derived from all stored records
+ * @param view the view derived from all stored records
  * @param certificates the certificate that this authority most recently issued to each node
  */
 public record NodeInventory(
         Intent intent,
-        RegistrationsFolder.Reading registered,
+        RegistrationStore.Snapshot registered,
         Collection<String> invited,
-        View believed,
+        View view,
         SortedMap<String, X509Certificate> certificates) {
     public NodeInventory {
         invited = List.copyOf(invited);
@@ -40,19 +41,20 @@ public record NodeInventory(
 
     /**
      * Reads the inventory from the authority directory.
-     * @param held the records stored on the authority's cloud node
+     *
+     * @param records the records stored on the authority's cloud node
      */
     public static NodeInventory read(
-            NodeEnrolment enrolment, Collection<SignedRecord> held, Instant now)
+            NodeEnrollment enrollment, Collection<SignedRecord> records, Instant now)
             throws IOException {
-        var authority = enrolment.authority();
-        var registered = new RegistrationsFolder(authority.registrations()).read();
+        var authority = enrollment.authority();
+        var registered = new RegistrationStore(authority.registrations()).read();
         var invited = new TreeSet<String>();
         authority
                 .invitations()
                 .all()
                 .forEach((node, invitation) -> {
-                    if (invitation.stands(now)) {
+                    if (invitation.isPending(now)) {
                         invited.add(node);
                     }
                 });
@@ -60,18 +62,16 @@ public record NodeInventory(
         for (var node : registered.byNode().keySet()) {
             authority.certificateOf(node).ifPresent(one -> certificates.put(node, one));
         }
-        var said = held.stream().flatMap(record -> record.statement().stream()).toList();
+        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
         return new NodeInventory(
-                enrolment.standing(),
+                enrollment.effectiveIntent(),
                 registered,
                 invited,
-                View.of(said, authority.root()),
+                View.of(decoded, authority.root()),
                 certificates);
     }
 
-    /**
-     * Returns all nodes, sorted by name.
-     */
+    /** Returns all nodes, sorted by name. */
     public List<ListedNode> nodes() {
         var names = new TreeSet<>(intent.nodes().keySet());
         names.addAll(registered.byNode().keySet());
@@ -82,13 +82,15 @@ public record NodeInventory(
 
     private ListedNode listed(String name) {
         var keys = registered.byNode().get(name);
-        var grant = keys == null ? unrevoked(name) : grant(keys);
-        var wanted = intent.nodes().get(name);
+        var grant = keys == null ? trustedGrant(name) : grant(keys);
+        var declared = intent.nodes().get(name);
         var certificate = certificates.get(name);
         return new ListedNode(
                 name,
-                grant != null ? grant.roles() : wanted != null ? wanted.roles() : new TreeSet<>(),
-                grant != null ? grant.site() : wanted != null ? wanted.site() : "",
+                grant != null
+                        ? grant.roles()
+                        : declared != null ? declared.roles() : new TreeSet<>(),
+                grant != null ? grant.site() : declared != null ? declared.site() : "",
                 grant == null ? null : grant.fabricAddress(),
                 stage(name, keys, grant),
                 certificate == null ? null : certificate.getNotAfter().toInstant(),
@@ -101,25 +103,26 @@ public record NodeInventory(
             return Stage.GRANTED;
         }
         if (keys != null) {
-            return believed.isRevoked(keys.recordKey()) ? Stage.REVOKED : Stage.ENROLLED;
+            return view.isRevoked(keys.recordKey()) ? Stage.REVOKED : Stage.ENROLLED;
         }
         if (invited.contains(name)) {
             return Stage.INVITED;
         }
-        return registered.revoked().contains(name) ? Stage.REVOKED : Stage.WANTED;
+        return registered.revoked().contains(name) ? Stage.REVOKED : Stage.DECLARED;
     }
 
     private @Nullable NodeGrant grant(NodeKeys keys) {
-        var self = believed.writerOf(keys.recordKey());
-        var grant = self == null ? null : believed.grant(self);
+        var self = view.writerOf(keys.recordKey());
+        var grant = self == null ? null : view.grant(self);
         return grant == null ? null : grant.payload();
     }
 
     /**
-     * Returns the node's grant if it is still trusted, or null. A requested revocation has no effect until it is published.
+     * Returns the node's grant if it is still trusted, or null. A requested revocation has no
+     * effect until it is published.
      */
-    private @Nullable NodeGrant unrevoked(String name) {
-        return believed.grants().values().stream()
+    private @Nullable NodeGrant trustedGrant(String name) {
+        return view.grants().values().stream()
                 .map(grant -> grant.payload())
                 .filter(grant -> grant.name().equals(name))
                 .findFirst()

@@ -4,9 +4,9 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.Enrolment.Result;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.Enrollment.Result;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.replication.record.SignedRecord;
@@ -18,41 +18,46 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Issues grants by running the authority in this process, directly on its journal. Works only while no cloud node is running the authority.
+ * Issues grants by running the authority in this process, directly on its journal. Works only while
+ * no cloud node is running the authority.
+ *
  * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
  */
 public record OfflineAuthority(JournalSettings journal, SortedSet<Cidr> localRoutes)
         implements GrantIssuer {
     @Override
-    public Published await(AuthorityFolders folders, Predicate<List<SignedRecord>> decided)
+    public Published await(
+            AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
             throws IOException {
-        return switch (decided(folders)) {
+        return switch (runOnce(directories)) {
             case Result.Enrolled(var published, var problems) -> new Published(published, problems);
             case Result.Unreadable(var reason) -> throw new IOException(reason);
-            case Result.Refused(var errors) -> throw refused(errors);
+            case Result.Rejected(var errors) -> throw manifestError(errors);
         };
     }
 
     /**
-     * Returns an exception that reports the first manifest error and the number of other errors, because users fix manifests from the top.
+     * Returns an exception that reports the first manifest error and the number of other errors,
+     * because users fix manifests from the top.
      */
-    static IOException refused(Collection<ManifestError> errors) {
+    static IOException manifestError(Collection<ManifestError> errors) {
         int more = errors.size() - 1;
         return new IOException(
                 new TreeSet<>(errors).first()
                         + (more == 0 ? "" : " (and %d more)".formatted(more)));
     }
 
-    private Result decided(AuthorityFolders folders) throws IOException {
+    private Result runOnce(AuthorityDirectories directories) throws IOException {
         try {
-            return Enrolment.run(folders, journal, localRoutes);
-        } catch (IOException refused) {
-            if (refused.getCause() instanceof JournalException by && by.isInUse()) {
+            return Enrollment.run(directories, journal, localRoutes);
+        } catch (IOException failure) {
+            if (failure.getCause() instanceof JournalException cause && cause.isInUse()) {
                 throw new IOException(
-                        "the authority is running and has locked its journal; add" + " --from with the data-dir of its cloud node",
-                        refused);
+                        "the authority is running and has locked its journal; add"
+                                + " --from with the data-dir of its cloud node",
+                        failure);
             }
-            throw refused;
+            throw failure;
         }
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
@@ -13,46 +13,53 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a host may join with a Kubernetes token. The token must be bound to the joining edge or cloud agent, and that same Node object must still exist and be part of the intent.
- * @param wanted supplies the intent in effect, or null if there is none yet
+ * Decides whether a host may join with a Kubernetes token. The token must be bound to the joining
+ * edge or cloud agent, and that same Node object must still exist and be part of the intent.
+ *
+ * @param intentSupplier supplies the intent in effect, or null if there is none yet
  */
 public record TokenAdmission(
-        BoundToken.Review review, BoundToken.Nodes nodes, Supplier<@Nullable Intent> wanted) {
-    /**
-     * Rejects all tokens, for nodes that accept only invitations.
-     */
+        BoundToken.Review review,
+        BoundToken.Nodes nodes,
+        Supplier<@Nullable Intent> intentSupplier) {
+    /** Rejects all tokens, for nodes that accept only invitations. */
     public static final TokenAdmission NONE =
             new TokenAdmission(
                     _ -> {
-                        throw new JoinRefused(
-                                "token enrollment is disabled on this cloud node;" + " enable selvedge.node.authority.tokens.accepted in" + " its configuration");
+                        throw new JoinRejectedException(
+                                "token enrollment is disabled on this cloud node;"
+                                        + " enable selvedge.node.authority.tokens.accepted in"
+                                        + " its configuration");
                     },
                     _ -> null,
                     () -> null);
 
-    BoundToken of(JoinRequest request) throws IOException {
+    BoundToken verify(JoinRequest request) throws IOException {
         var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
         if (!token.node().equals(request.node())) {
-            throw new JoinRefused(
+            throw new JoinRejectedException(
                     "this token is bound to node %s and cannot be used to join as %s"
                             .formatted(token.node(), request.node()));
         }
         if (!token.nodeUid().equals(nodes.uidOf(token.node()))) {
-            throw new JoinRefused(
-                    ("this token is bound to Node %s with UID %s, which no longer" + " exists; a recreated Node needs a new token")
+            throw new JoinRejectedException(
+                    ("this token is bound to Node %s with UID %s, which no longer"
+                                    + " exists; a recreated Node needs a new token")
                             .formatted(token.node(), token.nodeUid()));
         }
-        var intent = wanted.get();
+        var intent = intentSupplier.get();
         var node = intent == null ? null : intent.nodes().get(token.node());
         if (node == null) {
             throw new IOException(
-                    ("the authority has not accepted Node %s; check 'kubectl" + " describe node %1$s' and try again")
+                    ("the authority has not accepted Node %s; check 'kubectl"
+                                    + " describe node %1$s' and try again")
                             .formatted(token.node()));
         }
 
         if (node.roles().contains(Role.CLOUD)) {
-            throw new JoinRefused(
-                    ("%s is not an edge, and cloud nodes can join only by" + " invitation; add the label %s, or run 'selvedge invite %1$s'")
+            throw new JoinRejectedException(
+                    ("%s is not an edge, and cloud nodes can join only by"
+                                    + " invitation; add the label %s, or run 'selvedge invite %1$s'")
                             .formatted(node.name(), NodeManifest.EDGE));
         }
         return token;

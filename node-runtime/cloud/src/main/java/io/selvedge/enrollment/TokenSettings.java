@@ -2,46 +2,53 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.node.settings.NodeSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings for admitting edges with Kubernetes service account tokens. They are documented in {@code reference.conf}.
+ * The settings for admitting edges with Kubernetes service account tokens. They are documented in
+ * {@code reference.conf}.
+ *
  * @param serviceAccount the service account whose tokens are accepted, as {@code namespace:name}
  */
 public record TokenSettings(
-        AuthorityFolder authority, ApiAccess access, int port, String serviceAccount) {
+        AuthorityDirectory authority, ApiAccess access, int port, String serviceAccount) {
     /**
      * Reads the settings. Returns null if token enrollment is disabled.
+     *
      * @throws IllegalArgumentException if a setting is invalid; the message names the setting
      */
     public static @Nullable TokenSettings of(
-            NodeSettings node, @Nullable AuthorityFolders folders) {
+            NodeSettings node, @Nullable AuthorityDirectories directories) {
         var config = node.all();
         if (!config.getBoolean("authority.tokens.accepted")) {
             return null;
         }
-        if (folders == null || folders.cluster() == null) {
+        if (directories == null || directories.cluster() == null) {
             throw new IllegalArgumentException(
-                    "selvedge.node.authority.tokens.accepted requires" + " intent.kubernetes; set intent.kubernetes, or disable tokens" + " on this node");
+                    "selvedge.node.authority.tokens.accepted requires"
+                            + " intent.kubernetes; set intent.kubernetes, or disable tokens"
+                            + " on this node");
         }
         var account = config.getString("authority.tokens.service-account");
         if (!account.matches("[^:]+:[^:]+")) {
             throw new IllegalArgumentException(
-                    ("invalid selvedge.node.authority.tokens.service-account '%s':" + " use the format \"namespace:name\"")
+                    ("invalid selvedge.node.authority.tokens.service-account '%s':"
+                                    + " use the format \"namespace:name\"")
                             .formatted(account));
         }
         return new TokenSettings(
-                AuthorityFolder.of(folders),
-                folders.cluster().access(),
+                AuthorityDirectory.of(directories),
+                directories.cluster().access(),
                 NodeSettings.port(config, "authority.tokens.port"),
                 account);
     }
 
     /**
-     * Returns the audience that join tokens must have. A dedicated audience makes the tokens useless for the API server and for other fabrics.
+     * Returns the audience that join tokens must have. A dedicated audience makes the tokens
+     * useless for the API server and for other fabrics.
      */
     public static String audience(String fabric) {
         return "selvedge.io/" + fabric;

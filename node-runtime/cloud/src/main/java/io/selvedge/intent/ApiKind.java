@@ -10,7 +10,7 @@ public interface ApiKind {
     String apiVersion();
 
     /** Returns the {@code kind} field of a manifest, such as {@code Node}. */
-    String title();
+    String kindName();
 
     /** Returns the resource name in API paths, such as {@code nodes}. */
     String plural();

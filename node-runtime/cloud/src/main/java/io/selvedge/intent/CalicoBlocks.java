@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.intent.CidrOverlapIndex.Claim;
 import io.selvedge.intent.Declaration.OfBlock;
 import io.selvedge.intent.Declaration.OfFabric;
 import io.selvedge.intent.Declaration.OfNode;
 import io.selvedge.intent.Declaration.OfPool;
-import io.selvedge.intent.OverlapIndex.Claim;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
@@ -15,26 +15,29 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The Calico IPAM blocks that contain the pod addresses of cloud nodes. Blocks are observed state rather than desired state, so they are never rejected. Calico adds and removes blocks on its own, so a block never causes the removal of a node.
+ * The Calico IPAM blocks that contain the pod addresses of cloud nodes. Blocks are observed state
+ * rather than desired state, so they are never rejected. Calico adds and removes blocks on its own,
+ * so a block never causes the removal of a node.
  */
 final class CalicoBlocks {
     private final EffectiveObjects objects;
     private final List<OfBlock> blocks;
     private final Map<String, List<OfBlock>> byNode;
-    private final boolean isThere;
+    private final boolean isCalicoPresent;
 
     CalicoBlocks(EffectiveObjects objects) {
         this.objects = objects;
         this.blocks = objects.all(OfBlock.class);
         this.byNode = blocks.stream().collect(Collectors.groupingBy(OfBlock::node));
-        this.isThere = !blocks.isEmpty() || !objects.all(OfPool.class).isEmpty();
+        this.isCalicoPresent = !blocks.isEmpty() || !objects.all(OfPool.class).isEmpty();
     }
 
     /**
-     * Returns whether the cluster has any Calico IPPool or block. A node may still have no block, because Calico allocates a node's first block with its first pod.
+     * Returns whether the cluster has any Calico IPPool or block. A node may still have no block,
+     * because Calico allocates a node's first block with its first pod.
      */
-    boolean isThere() {
-        return isThere;
+    boolean isCalicoPresent() {
+        return isCalicoPresent;
     }
 
     SortedSet<Cidr> of(OfNode node) {
@@ -47,35 +50,37 @@ final class CalicoBlocks {
     }
 
     /**
-     * Rejects a new or changed edge whose pod CIDR overlaps an existing Calico block. Any other overlap between an edge and a block is only reported.
+     * Rejects a new or changed edge whose pod CIDR overlaps an existing Calico block. Any other
+     * overlap between an edge and a block is only reported.
      */
-    void checkEdges(OverlapIndex nodes) {
+    void checkEdges(CidrOverlapIndex nodes) {
         for (var block : blocks) {
             var own = new Claim(block, block.cidr());
             var other = nodes.overlapping(block.cidr().value());
             if (other != null
                     && other.owner() instanceof OfNode node
                     && node.isEdge()
-                    && objects.stands(node)) {
-                if (objects.isAsBefore(block) && !objects.isAsBefore(node)) {
-                    objects.refuse(node, ConflictErrors.overlap(other, own));
+                    && objects.isEffective(node)) {
+                if (objects.isUnchanged(block) && !objects.isUnchanged(node)) {
+                    objects.reject(node, ConflictErrors.overlap(other, own));
                 } else {
-                    objects.say(ConflictErrors.overlap(own, other));
+                    objects.report(ConflictErrors.overlap(own, other));
                 }
             }
         }
     }
 
     /**
-     * Reports each Calico block that overlaps a pod pool of the Fabric, for example a block of an IPPool that was disabled too late.
+     * Reports each Calico block that overlaps a pod pool of the Fabric, for example a block of an
+     * IPPool that was disabled too late.
      */
-    void sayMisfits(OfFabric fabric) {
+    void reportPoolOverlaps(OfFabric fabric) {
         for (var pool : fabric.podPools()) {
-            var other = new Claim(fabric, new Located<>(pool.value().cidr(), pool.place()));
+            var other = new Claim(fabric, new LocatedValue<>(pool.value().cidr(), pool.location()));
             blocks.stream()
                     .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
                     .forEach(block ->
-                            objects.say(
+                            objects.report(
                                     ConflictErrors.overlap(new Claim(block, block.cidr()), other)));
         }
     }

@@ -22,24 +22,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The object that one manifest document declares, with the source locations of its fields. A declaration is valid on its own but has not been checked against other declarations.
+ * The object that one manifest document declares, with the source locations of its fields. A
+ * declaration is valid on its own but has not been checked against other declarations.
  */
 public sealed interface Declaration {
-    /**
-     * Returns the object's kind and name for use in messages, such as {@code Node edge1}.
-     */
+    /** Returns the object's kind and name for use in messages, such as {@code Node edge1}. */
     String title();
 
-    SourceLocation place();
+    SourceLocation location();
 
     /**
-     * Returns the declared values without their source locations. Two declarations with the same values have equal content.
+     * Returns the declared values without their source locations. Two declarations with the same
+     * values have equal content.
      */
     Object content();
 
-    /**
-     * Returns the DNS host names that the object specifies as public addresses.
-     */
+    /** Returns the DNS host names that the object specifies as public addresses. */
     default Stream<String> hosts() {
         return Stream.of();
     }
@@ -52,7 +50,8 @@ public sealed interface Declaration {
     }
 
     /**
-     * Returns the key of the object with the given kind and name. All Fabric objects share one key, because only one Fabric may exist.
+     * Returns the key of the object with the given kind and name. All Fabric objects share one key,
+     * because only one Fabric may exist.
      */
     static String key(String kind, String name) {
         return kind.equals("Fabric") ? kind : kind + " " + name;
@@ -66,26 +65,30 @@ public sealed interface Declaration {
      */
     record OfNode(
             NodeIntent node,
-            SourceLocation place,
-            List<Located<Cidr>> podCidrs,
-            List<Located<String>> publicHosts,
-            Marks marks)
+            SourceLocation location,
+            List<LocatedValue<Cidr>> podCidrs,
+            List<LocatedValue<String>> publicHosts,
+            CniMetadata cniMetadata)
             implements Declaration {
 
         /**
-         * Returns the node's pod CIDRs under the given CNI. Flannel uses the CIDRs that Kubernetes assigns. Calico ignores those CIDRs, so a cloud node has only its overlay tunnel addresses, and an edge has only the CIDRs in FabEdge's annotation.
+         * Returns the node's pod CIDRs under the given CNI. Flannel uses the CIDRs that Kubernetes
+         * assigns. Calico ignores those CIDRs, so a cloud node has only its overlay tunnel
+         * addresses, and an edge has only the CIDRs in FabEdge's annotation.
          */
-        List<Located<Cidr>> podCidrsUnder(Cni cni) {
-            if (cni == Cni.FLANNEL && !marks.given().isEmpty()) {
-                return marks.given().stream().map(each -> new Located<>(each, place)).toList();
+        List<LocatedValue<Cidr>> podCidrsUnder(Cni cni) {
+            if (cni == Cni.FLANNEL && !cniMetadata.given().isEmpty()) {
+                return cniMetadata.given().stream()
+                        .map(each -> new LocatedValue<>(each, location))
+                        .toList();
             }
-            if (cni != Cni.CALICO || (isEdge() && marks.subnets())) {
+            if (cni != Cni.CALICO || (isEdge() && cniMetadata.subnets())) {
                 return podCidrs;
             }
             return isEdge()
                     ? List.of()
-                    : marks.tunnels().stream()
-                            .map(each -> new Located<>(each.asCidr(), place))
+                    : cniMetadata.tunnels().stream()
+                            .map(each -> new LocatedValue<>(each.asCidr(), location))
                             .toList();
         }
 
@@ -100,12 +103,12 @@ public sealed interface Declaration {
 
         @Override
         public Object content() {
-            return Arrays.asList(node, values(publicHosts), marks);
+            return Arrays.asList(node, values(publicHosts), cniMetadata);
         }
 
         @Override
         public Stream<String> hosts() {
-            return publicHosts.stream().map(Located::value);
+            return publicHosts.stream().map(LocatedValue::value);
         }
     }
 
@@ -117,21 +120,21 @@ public sealed interface Declaration {
      * @param given the pod CIDRs that Kubernetes assigned, if that annotation overrides them
      * @param tunnels the node's tunnel addresses in the Calico overlay
      */
-    record Marks(boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
-        public static final Marks NONE = new Marks(false, false, List.of(), List.of());
+    record CniMetadata(
+            boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
+        public static final CniMetadata NONE = new CniMetadata(false, false, List.of(), List.of());
     }
 
     /**
-     * The allowed ranges for the host addresses of cloud nodes and of edges. Pods on the other side of the fabric can reach a host only at an address in these ranges.
+     * The allowed ranges for the host addresses of cloud nodes and of edges. Pods on the other side
+     * of the fabric can reach a host only at an address in these ranges.
      */
     record NodeCidrs(List<Cidr> cloud, List<Cidr> edges) {
         public static final NodeCidrs NONE = new NodeCidrs(List.of(), List.of());
     }
 
-/**
-     * The declaration of a Community, with its members in the form {@code cluster.node}.
-     */
-    record OfCommunity(String name, SourceLocation place, List<Located<String>> members)
+    /** The declaration of a Community, with its members in the form {@code cluster.node}. */
+    record OfCommunity(String name, SourceLocation location, List<LocatedValue<String>> members)
             implements Declaration {
         @Override
         public String title() {
@@ -144,16 +147,14 @@ public sealed interface Declaration {
         }
     }
 
-/**
-     * The declaration of the Fabric, which contains the fabric-wide settings.
-     */
+    /** The declaration of the Fabric, which contains the fabric-wide settings. */
     record OfFabric(
             String cluster,
-            SourceLocation place,
-            List<Located<Cidr>> clusterCidrs,
-            List<Located<Cidr>> serviceCidrs,
-            List<Located<PodPool>> podPools,
-            @Nullable Located<Cidr> fabricCidr,
+            SourceLocation location,
+            List<LocatedValue<Cidr>> clusterCidrs,
+            List<LocatedValue<Cidr>> serviceCidrs,
+            List<LocatedValue<PodPool>> podPools,
+            @Nullable LocatedValue<Cidr> fabricCidr,
             List<Connector> connectors,
             Cni cni,
             NodeCidrs nodeCidrs,
@@ -187,20 +188,23 @@ public sealed interface Declaration {
         public Stream<String> hosts() {
             return connectors.stream()
                     .flatMap(each -> each.publicHosts().stream())
-                    .map(Located::value);
+                    .map(LocatedValue::value);
         }
     }
 
     /**
-     * The declaration of a Kubernetes Service. A headless service has no cluster IPs and is reached only through its pods.
+     * The declaration of a Kubernetes Service. A headless service has no cluster IPs and is reached
+     * only through its pods.
      *
-     * @param spec the service without its pods; their target ports may differ and come from the EndpointSlices
-     * @param prefers the service's {@code trafficDistribution}: same node, same zone, or no preference
+     * @param spec the service without its pods; their target ports may differ and come from the
+     *     EndpointSlices
+     * @param prefers the service's {@code trafficDistribution}: same node, same zone, or no
+     *     preference
      */
     record OfService(
             ServiceSpec spec,
-            SourceLocation place,
-            List<Located<IpAddress>> clusterIps,
+            SourceLocation location,
+            List<LocatedValue<IpAddress>> clusterIps,
             ServiceSpec.Nearness prefers)
             implements Declaration {
         @Override
@@ -223,7 +227,7 @@ public sealed interface Declaration {
      */
     record OfEndpoints(
             String id,
-            SourceLocation place,
+            SourceLocation location,
             String service,
             SortedMap<String, Integer> ports,
             SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode)
@@ -249,9 +253,10 @@ public sealed interface Declaration {
     }
 
     /**
-     * The declaration of a Kubernetes ServiceCIDR (KEP-1880), from which cluster IPs are allocated. ServiceCIDRs may overlap each other.
+     * The declaration of a Kubernetes ServiceCIDR (KEP-1880), from which cluster IPs are allocated.
+     * ServiceCIDRs may overlap each other.
      */
-    record OfServiceCidr(String name, SourceLocation place, List<Located<Cidr>> cidrs)
+    record OfServiceCidr(String name, SourceLocation location, List<LocatedValue<Cidr>> cidrs)
             implements Declaration {
         @Override
         public String title() {
@@ -264,10 +269,8 @@ public sealed interface Declaration {
         }
     }
 
-    /**
-     * The declaration of another cluster, with the CIDRs of its pods and services.
-     */
-    record OfCluster(String name, SourceLocation place, List<Located<Cidr>> cidrs)
+    /** The declaration of another cluster, with the CIDRs of its pods and services. */
+    record OfCluster(String name, SourceLocation location, List<LocatedValue<Cidr>> cidrs)
             implements Declaration {
         @Override
         public String title() {
@@ -285,7 +288,7 @@ public sealed interface Declaration {
      *
      * @param cidr the pool's range, or null if Calico allocates nothing from the pool
      */
-    record OfPool(String name, SourceLocation place, @Nullable Located<Cidr> cidr)
+    record OfPool(String name, SourceLocation location, @Nullable LocatedValue<Cidr> cidr)
             implements Declaration {
         @Override
         public String title() {
@@ -303,7 +306,7 @@ public sealed interface Declaration {
      *
      * @param node the name of the node, or empty if the block is not assigned to a node
      */
-    record OfBlock(String name, SourceLocation place, String node, Located<Cidr> cidr)
+    record OfBlock(String name, SourceLocation location, String node, LocatedValue<Cidr> cidr)
             implements Declaration {
         @Override
         public String title() {
@@ -316,10 +319,8 @@ public sealed interface Declaration {
         }
     }
 
-    /**
-     * A Lab document. Intent assembly ignores it, because the lab tool reads it directly.
-     */
-    record OfLab(String name, SourceLocation place) implements Declaration {
+    /** A Lab document. Intent assembly ignores it, because the lab tool reads it directly. */
+    record OfLab(String name, SourceLocation location) implements Declaration {
         @Override
         public String title() {
             return "Lab " + name;
@@ -338,14 +339,15 @@ public sealed interface Declaration {
      * @param publicPort the port at all public addresses, or 0 for the Fabric's default port
      */
     record Connector(
-            Located<String> node,
+            LocatedValue<String> node,
             List<IpAddress> publicAddresses,
-            List<Located<String>> publicHosts,
+            List<LocatedValue<String>> publicHosts,
             int publicPort) {
         /**
-         * Returns whether two connectors share a public address or host name and differ only in their ports.
+         * Returns whether two connectors share a public address or host name and differ only in
+         * their ports.
          */
-        public boolean isBehindTheAddressOf(Connector other) {
+        public boolean sharesAddressWith(Connector other) {
             return publicPort != other.publicPort
                     && !(Collections.disjoint(publicAddresses, other.publicAddresses)
                             && Collections.disjoint(
@@ -357,7 +359,7 @@ public sealed interface Declaration {
         }
     }
 
-    private static <T> Set<T> values(Collection<Located<T>> located) {
-        return located.stream().map(Located::value).collect(Collectors.toSet());
+    private static <T> Set<T> values(Collection<LocatedValue<T>> located) {
+        return located.stream().map(LocatedValue::value).collect(Collectors.toSet());
     }
 }

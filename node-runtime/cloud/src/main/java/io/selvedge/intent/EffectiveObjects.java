@@ -4,7 +4,7 @@ package io.selvedge.intent;
 
 import io.selvedge.intent.Declaration.OfFabric;
 import io.selvedge.intent.Declaration.OfLab;
-import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,57 +15,59 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which version of each manifest object is in effect while an intent is assembled: the declared version, or the last valid version if the declared version is rejected.
+ * Tracks which version of each manifest object is in effect while an intent is assembled: the
+ * declared version, or the last valid version if the declared version is rejected.
  */
 final class EffectiveObjects {
     static final String FABRIC = Declaration.key("Fabric", "");
 
-    private final LastGood last;
-    private final TreeMap<String, KeptObject> standing = new TreeMap<>();
+    private final LastGoodObjects last;
+    private final TreeMap<String, AcceptedObject> effective = new TreeMap<>();
     private final SortedSet<ManifestError> errors = new TreeSet<>();
-    private final Set<String> refused = new HashSet<>();
-    private int refusals;
+    private final Set<String> rejected = new HashSet<>();
+    private int rejectionCount;
 
     /**
-     * Whether an object that cannot be identified may be missing. If so, unresolved references are not reported, because they may point to that object.
+     * Whether an object that cannot be identified may be missing. If so, unresolved references are
+     * not reported, because they may point to that object.
      */
     private boolean incomplete;
 
-    EffectiveObjects(String source, Declared.Whole read, LastGood last) {
+    EffectiveObjects(String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
         this.last = last;
-        take(read);
-        if (!standing.containsKey(FABRIC)) {
-            addLostFabric(source);
+        addAll(declared);
+        if (!effective.containsKey(FABRIC)) {
+            restoreFabric(source);
         }
     }
 
-    private void take(Declared.Whole read) {
-        var unclear = new HashSet<String>();
-        var cluster = cluster(read);
-        for (var rejection : read.rejections()) {
-            errors.add(rejection.error().in(cluster));
+    private void addAll(DeclaredObjects.Snapshot declared) {
+        var unparsedFiles = new HashSet<String>();
+        var cluster = cluster(declared);
+        for (var rejection : declared.rejections()) {
+            errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
-                unclear.add(rejection.error().file());
+                unparsedFiles.add(rejection.error().file());
             } else {
-                refused.add(rejection.key());
+                rejected.add(rejection.key());
             }
         }
-        incomplete = !unclear.isEmpty();
-        read.declarations().stream()
+        incomplete = !unparsedFiles.isEmpty();
+        declared.declarations().stream()
                 .filter(declaration -> !(declaration instanceof OfLab))
                 .forEach(this::add);
         last.objects()
                 .forEach((key, object) -> {
-                    if (refused.contains(key) || unclear.contains(object.file())) {
-                        standing.putIfAbsent(key, object);
+                    if (rejected.contains(key) || unparsedFiles.contains(object.file())) {
+                        effective.putIfAbsent(key, object);
                     }
                 });
     }
 
-    private String cluster(Declared.Whole read) {
+    private String cluster(DeclaredObjects.Snapshot declared) {
         return Stream.concat(
-                        read.declarations().stream(),
-                        last.objects().values().stream().map(KeptObject::declaration))
+                        declared.declarations().stream(),
+                        last.objects().values().stream().map(AcceptedObject::declaration))
                 .filter(OfFabric.class::isInstance)
                 .map(fabric -> ((OfFabric) fabric).cluster())
                 .findFirst()
@@ -74,14 +76,14 @@ final class EffectiveObjects {
 
     private void add(Declaration declaration) {
         var key = declaration.key();
-        var now = new KeptObject(declaration.place().file(), declaration);
-        var before = standing.putIfAbsent(key, now);
+        var now = new AcceptedObject(declaration.location().file(), declaration);
+        var before = effective.putIfAbsent(key, now);
         if (before == null) {
             return;
         }
-        boolean isOld = isAsBefore(declaration) && !isAsBefore(before.declaration());
+        boolean isOld = isUnchanged(declaration) && !isUnchanged(before.declaration());
         if (isOld) {
-            standing.put(key, now);
+            effective.put(key, now);
         }
         var extra = isOld ? before.declaration() : declaration;
         var first = isOld ? declaration : before.declaration();
@@ -90,136 +92,133 @@ final class EffectiveObjects {
     }
 
     /**
-     * Falls back to the last valid Fabric if none is declared, because a fabric cannot run without its Fabric object.
+     * Falls back to the last valid Fabric if none is declared, because a fabric cannot run without
+     * its Fabric object.
      */
-    private void addLostFabric(String source) {
+    private void restoreFabric(String source) {
         var before = last.objects().get(FABRIC);
         if (before != null) {
-            standing.put(FABRIC, before);
+            effective.put(FABRIC, before);
         }
-        if (!incomplete && !refused.contains(FABRIC)) {
+        if (!incomplete && !rejected.contains(FABRIC)) {
             errors.add(ConflictErrors.noFabric(source));
         }
     }
 
-    /**
-     * Returns the effective declaration with the given key, or null if there is none.
-     */
+    /** Returns the effective declaration with the given key, or null if there is none. */
     @Nullable Declaration get(String key) {
-        var object = standing.get(key);
+        var object = effective.get(key);
         return object == null ? null : object.declaration();
     }
 
     /**
-     * Returns the effective declarations of one kind. Unchanged declarations come first, so that the changed declaration is the one rejected in a conflict.
+     * Returns the effective declarations of one kind. Unchanged declarations come first, so that
+     * the changed declaration is the one rejected in a conflict.
      */
     <T extends Declaration> List<T> all(Class<T> kind) {
         var all =
-                standing.values().stream()
-                        .map(KeptObject::declaration)
+                effective.values().stream()
+                        .map(AcceptedObject::declaration)
                         .filter(kind::isInstance)
                         .map(kind::cast)
                         .toList();
         return Stream.concat(
-                        all.stream().filter(this::isAsBefore),
-                        all.stream().filter(each -> !isAsBefore(each)))
+                        all.stream().filter(this::isUnchanged),
+                        all.stream().filter(each -> !isUnchanged(each)))
                 .toList();
     }
 
     /**
-     * Rejects a declaration and falls back to the object's last valid version. If there is no different earlier version, the object is dropped.
+     * Rejects a declaration and falls back to the object's last valid version. If there is no
+     * different earlier version, the object is dropped.
      */
-    void refuse(Declaration declaration, ManifestError error) {
+    void reject(Declaration declaration, ManifestError error) {
         var key = declaration.key();
         errors.add(error);
-        refusals++;
-        refused.add(key);
+        rejectionCount++;
+        rejected.add(key);
         var before = last.objects().get(key);
-        if (before == null || isAsBefore(declaration)) {
-            standing.remove(key);
+        if (before == null || isUnchanged(declaration)) {
+            effective.remove(key);
         } else {
-            standing.put(key, before);
+            effective.put(key, before);
         }
     }
 
     /**
-     * Rejects one of two conflicting declarations: the second if only the second has changed, otherwise the first.
+     * Rejects one of two conflicting declarations: the second if only the second has changed,
+     * otherwise the first.
      */
-    void refuseEither(
-            Declaration one, ManifestError ofOne, Declaration other, ManifestError ofOther) {
-        if (isAsBefore(one) && !isAsBefore(other)) {
-            refuse(other, ofOther);
+    void rejectEither(
+            Declaration one, ManifestError oneError, Declaration other, ManifestError otherError) {
+        if (isUnchanged(one) && !isUnchanged(other)) {
+            reject(other, otherError);
         } else {
-            refuse(one, ofOne);
+            reject(one, oneError);
         }
     }
 
     /**
-     * Restores the last valid version of a deleted object, unless the object has already been rejected. Returns whether the object was restored.
+     * Restores the last valid version of a deleted object, unless the object has already been
+     * rejected. Returns whether the object was restored.
      */
-    boolean bringBack(String key, ManifestError error) {
+    boolean restoreDeleted(String key, ManifestError error) {
         var before = last.objects().get(key);
-        if (before == null || standing.containsKey(key) || !refused.add(key)) {
+        if (before == null || effective.containsKey(key) || !rejected.add(key)) {
             return false;
         }
-        standing.put(key, before);
-        refusals++;
+        effective.put(key, before);
+        rejectionCount++;
         errors.add(error);
         return true;
     }
 
-    /**
-     * Returns the number of rejections so far.
-     */
-    int refusals() {
-        return refusals;
+    /** Returns the number of rejections so far. */
+    int rejectionCount() {
+        return rejectionCount;
+    }
+
+    /** Returns whether a declaration has the same content as the object's last valid version. */
+    boolean isUnchanged(Declaration declaration) {
+        return last.containsSame(declaration);
     }
 
     /**
-     * Returns whether a declaration has the same content as the object's last valid version.
-     */
-    boolean isAsBefore(Declaration declaration) {
-        return last.holds(declaration);
-    }
-
-    /**
-     * Returns whether the object has a last valid version that differs from this declaration and can replace it.
+     * Returns whether the object has a last valid version that differs from this declaration and
+     * can replace it.
      */
     boolean canFallBack(Declaration declaration) {
-        return last.objects().containsKey(declaration.key()) && !isAsBefore(declaration);
+        return last.objects().containsKey(declaration.key()) && !isUnchanged(declaration);
     }
 
     /**
      * Returns whether a declaration is still in effect, which means that it has not been rejected.
      */
-    boolean stands(Declaration declaration) {
+    boolean isEffective(Declaration declaration) {
         return declaration.equals(get(declaration.key()));
     }
 
-    void say(ManifestError error) {
+    void report(ManifestError error) {
         errors.add(error);
     }
 
     /**
-     * Reports an unresolved reference, unless the referenced object may be missing because of an error that is already reported.
+     * Reports an unresolved reference, unless the referenced object may be missing because of an
+     * error that is already reported.
      */
-    void sayUnlessKnown(String missing, ManifestError error) {
-        if (!incomplete && !refused.contains(missing)) {
+    void reportUnresolved(String missing, ManifestError error) {
+        if (!incomplete && !rejected.contains(missing)) {
             errors.add(error);
         }
     }
 
-    /**
-     * Returns all errors, sorted by source location.
-     */
+    /** Returns all errors, sorted by source location. */
     List<ManifestError> errors() {
         return List.copyOf(errors);
     }
 
-    /**
-     * Returns the effective objects, for use as the last valid versions in the next assembly.
-     */
-    LastGood good() {
-        return new LastGood(standing, last.hosts());
+    /** Returns the effective objects, for use as the last valid versions in the next assembly. */
+    LastGoodObjects toLastGood() {
+        return new LastGoodObjects(effective, last.hosts());
     }
 }

@@ -11,15 +11,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates the Fabric settings that cannot change after creation: the name and the fabric CIDR.
  *
- * <p>The Fabric entity rejects a whole intent that changes these settings, which would also block unrelated changes such as key revocations. This check therefore rejects only the Fabric object, before the intent is assembled.
+ * <p>The Fabric entity rejects a whole intent that changes these settings, which would also block
+ * unrelated changes such as key revocations. This check therefore rejects only the Fabric object,
+ * before the intent is assembled.
  *
  * @param fabricCidr the fabric CIDR, or null if none has been chosen yet
  */
 public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
     /**
-     * Returns the declared objects, with the Fabric rejected if it conflicts with the immutable settings.
+     * Returns the declared objects, with the Fabric rejected if it conflicts with the immutable
+     * settings.
      */
-    public Declared.Whole check(Declared.Whole declared) {
+    public DeclaredObjects.Snapshot check(DeclaredObjects.Snapshot declared) {
         var good = new ArrayList<Declaration>();
         var rejections = new ArrayList<>(declared.rejections());
         for (var declaration : declared.declarations()) {
@@ -27,49 +30,52 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
             if (fault == null) {
                 good.add(declaration);
             } else {
-                rejections.add(new Declared.Rejection(declaration.key(), fault));
+                rejections.add(new DeclaredObjects.Rejection(declaration.key(), fault));
             }
         }
-        return new Declared.Whole(good, rejections);
+        return new DeclaredObjects.Snapshot(good, rejections);
     }
 
     /**
-     * Adds an error for each range of another cluster, Kubernetes or Calico that overlaps a fabric CIDR that the authority chose automatically.
+     * Adds an error for each range of another cluster, Kubernetes or Calico that overlaps a fabric
+     * CIDR that the authority chose automatically.
      */
-    public IntentResult check(IntentResult reading) {
+    public IntentResult check(IntentResult result) {
         if (fabricCidr != null
-                && reading instanceof IntentResult.Loaded(var wanted, var errors, var good)
-                && wanted.fabric().fabricCidr() == null) {
+                && result instanceof IntentResult.Loaded(var intent, var errors, var good)
+                && intent.fabric().fabricCidr() == null) {
             var all = new ArrayList<>(errors);
             all.addAll(new ReservedCidrs(good).overlapping(fabricCidr));
-            return new IntentResult.Loaded(wanted, all, good);
+            return new IntentResult.Loaded(intent, all, good);
         }
-        return reading;
+        return result;
     }
 
     private @Nullable ManifestError fault(OfFabric fabric) {
         if (!fabric.cluster().equals(cluster)) {
-            return fabric.place()
+            return fabric.location()
                     .error(
                             "the Fabric is named %s, but this authority manages fabric %s"
                                     .formatted(fabric.cluster(), cluster),
                             "restore the original name, or enroll a new fabric");
         }
         var own = fabricCidr;
-        var asked = fabric.fabricCidr();
+        var requested = fabric.fabricCidr();
         if (own == null) {
             return null;
         }
-        if (asked != null && !asked.value().equals(own)) {
-            return asked.place()
+        if (requested != null && !requested.value().equals(own)) {
+            return requested
+                    .location()
                     .error(
-                            ("the value is %s, but the fabric was created with %s," + " which cannot be changed")
-                                    .formatted(asked.value(), own),
+                            ("the value is %s, but the fabric was created with %s,"
+                                            + " which cannot be changed")
+                                    .formatted(requested.value(), own),
                             "restore the original value, or enroll a new fabric");
         }
         return Stream.concat(fabric.clusterCidrs().stream(), fabric.serviceCidrs().stream())
                 .filter(range -> range.value().overlaps(own))
-                .map(range -> ConflictErrors.overlapsOwnAddresses(range, own))
+                .map(range -> ConflictErrors.overlapsFabricCidr(range, own))
                 .findFirst()
                 .orElse(null);
     }

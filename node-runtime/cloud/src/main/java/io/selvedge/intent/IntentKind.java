@@ -7,83 +7,74 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A kind of Kubernetes object from which the intent is built. The Fabric is declared first.
- */
+/** A kind of Kubernetes object from which the intent is built. The Fabric is declared first. */
 public enum IntentKind implements ApiKind {
-    FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", Life.SELDOM_ENDS),
-    NODE("", "v1", "Node", "nodes", Life.SELDOM_ENDS),
-    COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", Life.SELDOM_ENDS),
-    CLUSTER("fabedge.io", "v1alpha1", "Cluster", "clusters", Life.SELDOM_ENDS),
-    SERVICE("", "v1", "Service", "services", Life.COMES_AND_GOES),
-    ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", Life.COMES_AND_GOES),
-    SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", Life.COMES_AND_GOES),
-    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", Life.SELDOM_ENDS),
-    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", Life.COMES_AND_GOES);
+    FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", Churn.LOW),
+    NODE("", "v1", "Node", "nodes", Churn.LOW),
+    COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", Churn.LOW),
+    CLUSTER("fabedge.io", "v1alpha1", "Cluster", "clusters", Churn.LOW),
+    SERVICE("", "v1", "Service", "services", Churn.HIGH),
+    ENDPOINTS("discovery.k8s.io", "v1", "EndpointSlice", "endpointslices", Churn.HIGH),
+    SERVICE_CIDR("networking.k8s.io", "v1", "ServiceCIDR", "servicecidrs", Churn.HIGH),
+    POOL(IntentKind.CALICO, "v1", "IPPool", "ippools", Churn.LOW),
+    BLOCK(IntentKind.CALICO, "v1", "IPAMBlock", "ipamblocks", Churn.HIGH);
 
     private static final String CALICO = "crd.projectcalico.org";
 
     private final String group;
     private final String version;
-    private final String title;
+    private final String kindName;
     private final String plural;
-    private final Life life;
+    private final Churn churn;
 
     /**
-     * The rate at which objects of a kind are normally deleted, which determines whether a mass deletion is suspicious.
+     * The rate at which objects of a kind are normally deleted, which determines whether a mass
+     * deletion is suspicious.
      */
-    private enum Life {
+    private enum Churn {
+        /** Objects are rarely deleted, so a mass deletion may be a mistake. */
+        LOW,
         /**
-         * Objects are rarely deleted, so a mass deletion may be a mistake.
+         * Mass deletions are routine, for example when a namespace is deleted or a controller
+         * cleans up.
          */
-        SELDOM_ENDS,
-        /**
-         * Mass deletions are routine, for example when a namespace is deleted or a controller cleans up.
-         */
-        COMES_AND_GOES
+        HIGH
     }
 
-    IntentKind(String group, String version, String title, String plural, Life life) {
+    IntentKind(String group, String version, String kindName, String plural, Churn churn) {
         this.group = group;
         this.version = version;
-        this.title = title;
+        this.kindName = kindName;
         this.plural = plural;
-        this.life = life;
+        this.churn = churn;
     }
 
     /**
-     * Returns all kinds except Service and EndpointSlice, for a fabric that does not handle Services.
+     * Returns all kinds except Service and EndpointSlice, for a fabric that does not handle
+     * Services.
      */
     public static Set<IntentKind> withoutServices() {
         return EnumSet.complementOf(EnumSet.of(SERVICE, ENDPOINTS));
     }
 
-    /**
-     * Returns whether many objects of this kind may be deleted at once without confirmation.
-     */
-    public boolean comesAndGoes() {
-        return life == Life.COMES_AND_GOES;
+    /** Returns whether many objects of this kind may be deleted at once without confirmation. */
+    public boolean hasHighChurn() {
+        return churn == Churn.HIGH;
     }
 
-    /**
-     * Returns whether objects of this kind belong to a namespace.
-     */
+    /** Returns whether objects of this kind belong to a namespace. */
     @Override
     public boolean isNamespaced() {
         return this == SERVICE || this == ENDPOINTS;
     }
 
-    /**
-     * Returns whether the kind is optional: a cluster may lack it and install it later.
-     */
-    public boolean mayBeMissing() {
+    /** Returns whether the kind is optional: a cluster may lack it and install it later. */
+    public boolean isOptional() {
         return group.equals(CALICO) || this == SERVICE_CIDR;
     }
 
-    /**
-     * Returns whether the fabric cannot proceed without permission to read this kind.
-     */
-    public boolean isVital() {
+    /** Returns whether the fabric cannot proceed without permission to read this kind. */
+    public boolean isEssential() {
         return this == FABRIC || this == NODE || this == COMMUNITY;
     }
 
@@ -92,31 +83,28 @@ public enum IntentKind implements ApiKind {
         return group.isEmpty() ? version : group + "/" + version;
     }
 
-    /**
-     * Returns the kind as written in manifests, such as {@code Node}.
-     */
+    /** Returns the kind as written in manifests, such as {@code Node}. */
     @Override
-    public String title() {
-        return title;
+    public String kindName() {
+        return kindName;
     }
 
-    /**
-     * Returns the resource name used in API paths and by kubectl, such as {@code nodes}.
-     */
+    /** Returns the resource name used in API paths and by kubectl, such as {@code nodes}. */
     @Override
     public String plural() {
         return plural;
     }
 
-    /**
-     * Returns the fully qualified resource name, such as {@code fabrics.selvedge.io}.
-     */
+    /** Returns the fully qualified resource name, such as {@code fabrics.selvedge.io}. */
     public String fullName() {
         return group.isEmpty() ? plural : plural + "." + group;
     }
 
-    /** Returns the kind with the given {@link #title}, or null if intent has no such kind. */
-    public static @Nullable IntentKind ofTitle(String title) {
-        return Stream.of(values()).filter(kind -> kind.title.equals(title)).findAny().orElse(null);
+    /** Returns the kind with the given {@link #kindName}, or null if intent has no such kind. */
+    public static @Nullable IntentKind ofTitle(String kindName) {
+        return Stream.of(values())
+                .filter(kind -> kind.kindName.equals(kindName))
+                .findAny()
+                .orElse(null);
     }
 }

@@ -6,7 +6,8 @@ import io.selvedge.model.Intent;
 import java.util.List;
 
 /**
- * The result of reading and assembling the intent. Only a {@link Loaded} result may change the fabric.
+ * The result of reading and assembling the intent. Only a {@link Loaded} result may change the
+ * fabric.
  */
 public sealed interface IntentResult {
     /**
@@ -15,7 +16,7 @@ public sealed interface IntentResult {
      * @param errors the errors, sorted by file and line
      * @param good the objects that the intent was assembled from
      */
-    record Loaded(Intent intent, List<ManifestError> errors, LastGood good)
+    record Loaded(Intent intent, List<ManifestError> errors, LastGoodObjects good)
             implements IntentResult {
         public Loaded {
             errors = List.copyOf(errors);
@@ -23,32 +24,30 @@ public sealed interface IntentResult {
     }
 
     /**
-     * Indicates that no intent could be assembled from the manifests. The errors are sorted by file and line.
+     * Indicates that no intent could be assembled from the manifests. The errors are sorted by file
+     * and line.
      */
-    record Refused(List<ManifestError> errors) implements IntentResult {
-        public Refused {
+    record Rejected(List<ManifestError> errors) implements IntentResult {
+        public Rejected {
             errors = errors.stream().sorted().toList();
         }
     }
 
     /**
-     * Indicates that no consistent snapshot of the source could be read, for example because the directory is missing, has no manifests, or changes continuously.
+     * Indicates that no consistent snapshot of the source could be read, for example because the
+     * directory is missing, has no manifests, or changes continuously.
      */
     record Unreadable(String reason) implements IntentResult {}
 
-    /**
-     * Returns the errors in the manifests, or an empty list if the source could not be read.
-     */
+    /** Returns the errors in the manifests, or an empty list if the source could not be read. */
     default List<ManifestError> errors() {
         return List.of();
     }
 
-    /**
-     * Returns this result, or a {@link Refused} result if a loaded intent has any errors.
-     */
-    default IntentResult orNothing() {
+    /** Returns this result, or a {@link Rejected} result if a loaded intent has any errors. */
+    default IntentResult strict() {
         return this instanceof Loaded(_, var errors, _) && !errors.isEmpty()
-                ? new Refused(errors)
+                ? new Rejected(errors)
                 : this;
     }
 }

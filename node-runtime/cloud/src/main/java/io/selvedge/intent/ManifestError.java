@@ -5,13 +5,15 @@ package io.selvedge.intent;
 import java.util.Comparator;
 
 /**
- * A validation error in a manifest, with its location and a suggested fix. Lines and columns start at 1, and are 0 if the object was not read from a text file.
+ * A validation error in a manifest, with its location and a suggested fix. Lines and columns start
+ * at 1, and are 0 if the object was not read from a text file.
  */
 public record ManifestError(
         String file, int line, int column, String field, String problem, String fix)
         implements Comparable<ManifestError> {
     /**
-     * A placeholder for the cluster name in a suggested fix. The name is unknown while a single object is parsed and is substituted later.
+     * A placeholder for the cluster name in a suggested fix. The name is unknown while a single
+     * object is parsed and is substituted later.
      */
     public static final String CLUSTER = "CLUSTER";
 
@@ -22,7 +24,7 @@ public record ManifestError(
                     .thenComparing(ManifestError::field)
                     .thenComparing(ManifestError::problem);
 
-    ManifestError in(String cluster) {
+    ManifestError withClusterName(String cluster) {
         return new ManifestError(
                 file, line, column, field, problem, fix.replace(CLUSTER + ".", cluster + "."));
     }

@@ -12,29 +12,32 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The CIDRs that other clusters, Kubernetes and Calico allocate addresses from. The authority avoids them when it chooses a fabric CIDR automatically.
+ * The CIDRs that other clusters, Kubernetes and Calico allocate addresses from. The authority
+ * avoids them when it chooses a fabric CIDR automatically.
  */
-public record ReservedCidrs(LastGood counting) {
+public record ReservedCidrs(LastGoodObjects accepted) {
     /**
-     * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must avoid.
+     * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must
+     * avoid.
      */
-    public SortedSet<Cidr> and(SortedSet<Cidr> routes) {
+    public SortedSet<Cidr> withRoutes(SortedSet<Cidr> routes) {
         var all = new TreeSet<>(routes);
         ranges().forEach(range -> all.add(range.value()));
         return all;
     }
 
     /**
-     * Returns an error for each reserved CIDR that overlaps the fabric CIDR that the authority has already chosen.
+     * Returns an error for each reserved CIDR that overlaps the fabric CIDR that the authority has
+     * already chosen.
      */
     public List<ManifestError> overlapping(Cidr chosen) {
         return ranges().filter(range -> range.value().overlaps(chosen))
-                .map(range -> ConflictErrors.overlapsOwnAddresses(range, chosen))
+                .map(range -> ConflictErrors.overlapsFabricCidr(range, chosen))
                 .toList();
     }
 
-    private Stream<Located<Cidr>> ranges() {
-        return counting.objects().values().stream()
+    private Stream<LocatedValue<Cidr>> ranges() {
+        return accepted.objects().values().stream()
                 .flatMap(object ->
                         switch (object.declaration()) {
                             case OfCluster cluster -> cluster.cidrs().stream();

@@ -3,7 +3,7 @@
 /**
  * What an operator wants, as single declarations with the places where they stand, and how a whole
  * intent is assembled from them, whatever they were read from. {@link
- * io.selvedge.intent.IntentAssembly} is the way in, {@link io.selvedge.intent.IntentSource} the
+ * io.selvedge.intent.IntentAssembler} is the way in, {@link io.selvedge.intent.IntentSource} the
  * port of those who read. Pure.
  */
 @NullMarked

@@ -19,9 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that the audit API conforms to {@code openapi.json}.
- */
+/** Checks that the audit API conforms to {@code openapi.json}. */
 class AuditApiTest {
     private static final JsonNode DOCUMENT = ApiJson.parse(AuditApi.description());
     private static final Map<String, String> VALUES =
@@ -43,13 +41,13 @@ class AuditApiTest {
 
     private final AuditApi api =
             new AuditApi(
-                    new Story().trail(),
-                    InstantSource.fixed(Story.END),
-                    Story::present,
-                    Story::inquired);
+                    new SampleAuditHistory().trail(),
+                    InstantSource.fixed(SampleAuditHistory.END),
+                    SampleAuditHistory::liveStatus,
+                    SampleAuditHistory::diagnosticsReply);
 
     @Test
-    void everyPathAnswersAsItsSchemaSays() {
+    void responsesOfAllPathsMatchSchema() {
         var paths = new TreeSet<String>();
         DOCUMENT.get("paths").fieldNames().forEachRemaining(paths::add);
         assertThat(paths)
@@ -73,7 +71,7 @@ class AuditApiTest {
     }
 
     @Test
-    void everyParameterIsTakenAndNoOther() {
+    void rejectsUnknownParameter() {
         for (var path : DOCUMENT.get("paths").properties()) {
             var other = api.get(path.getKey() + "?weather=fine");
             assertThat(other.status()).as(path.getKey()).isEqualTo(400);
@@ -97,7 +95,7 @@ class AuditApiTest {
         "/v1/history?name=a b, 400",
         "/v1/history?name=edge1&notes=some, 400"
     })
-    void whatIsWrongIsSaid(String target, int status) {
+    void describesProblemOfInvalidRequest(String target, int status) {
         var answer = api.get(target);
         assertThat(answer.status()).isEqualTo(status);
         assertThat(answer.body().get("problem").textValue()).isNotBlank();
@@ -105,7 +103,7 @@ class AuditApiTest {
     }
 
     @Test
-    void whoAnsweredLatelyIsToldOfNowAlone() {
+    void reportsLastSeenOnlyForCurrentTime() {
         var now = api.get("/v1/status").body().get("nodes");
         assertThat(now.findValuesAsText("lastSeen"))
                 .containsExactly("2026-11-22T10:09:00Z", "null");
@@ -114,13 +112,13 @@ class AuditApiTest {
     }
 
     @Test
-    void whatStandsNowIsToldByAClockThatWasSetBackToo() {
+    void reportsCurrentStateWhenClockWasSetBack() {
         var early =
                 new AuditApi(
-                        new Story().trail(),
-                        InstantSource.fixed(Story.START),
-                        Story::present,
-                        Story::inquired);
+                        new SampleAuditHistory().trail(),
+                        InstantSource.fixed(SampleAuditHistory.START),
+                        SampleAuditHistory::liveStatus,
+                        SampleAuditHistory::diagnosticsReply);
         for (var part : List.of("nodes", "tunnels", "communities")) {
             assertThat(early.get("/v1/status").body().get(part))
                     .isNotEmpty()
@@ -130,7 +128,7 @@ class AuditApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"2026-11-22T09:59:59Z", "2026-11-22T10:12:00Z", "1986-10-14T09:00:00Z"})
-    void aMomentOutsideOfTheHistoryIsSaidWithWhatItSpans(String moment) {
+    void reportsHistoryRangeWhenTimeIsOutsideIt(String moment) {
         for (var path : List.of("/v1/status", "/v1/topology")) {
             var answer = api.get(path + "?at=" + moment);
             assertThat(answer.status()).isEqualTo(404);
@@ -144,15 +142,19 @@ class AuditApiTest {
     }
 
     @Test
-    void withoutAPastThereIsNoHistoryYet() {
+    void reportsNoHistoryWhenAuditTrailIsEmpty() {
         var empty =
                 new AuditApi(
                         new MemoryAuditTrail(),
-                        InstantSource.fixed(Story.END),
-                        Story::present,
-                        Story::inquired);
+                        InstantSource.fixed(SampleAuditHistory.END),
+                        SampleAuditHistory::liveStatus,
+                        SampleAuditHistory::diagnosticsReply);
         assertThat(empty.get("/v1/status").status()).isEqualTo(200);
-        assertThat(empty.get("/v1/status?at=" + Story.START).body().get("problem").textValue())
+        assertThat(
+                        empty.get("/v1/status?at=" + SampleAuditHistory.START)
+                                .body()
+                                .get("problem")
+                                .textValue())
                 .startsWith("there is no history yet");
         var running = empty.get("/v1/history?name=edge1");
         assertThat(running.status()).as("%s", running.body()).isEqualTo(503);
@@ -160,7 +162,7 @@ class AuditApiTest {
     }
 
     @Test
-    void problemsAreThoseOfNow() {
+    void reportsProblemsOnlyForCurrentTime() {
         assertThat(api.get("/v1/status").body().get("problems"))
                 .extracting(JsonNode::textValue)
                 .containsExactly("a.yaml:1:1: is wrong; fix it");
@@ -168,19 +170,19 @@ class AuditApiTest {
     }
 
     @Test
-    void nearNamesAreSaid() {
+    void suggestsSimilarNamesForUnknownName() {
         assertThat(api.get("/v1/history?name=egde1").body().at("/near/0").textValue())
                 .isEqualTo("edge1");
     }
 
     @Test
-    void thereIsNothingElse() {
+    void returnsNotFoundForUnknownPath() {
         assertThat(api.get("/").status()).isEqualTo(404);
         assertThat(api.get("/v1/history/edge1").status()).isEqualTo(404);
     }
 
     @Test
-    void aLineOnTheSocketIsAnsweredAsByHttp() {
+    void socketRequestReturnsSameResponseAsHttp() {
         var answer = ApiJson.parse(api.line("GET /v1/topology").getBytes(UTF_8));
         assertThat(answer.get("status").intValue()).isEqualTo(200);
         assertThat(answer.get("body")).isEqualTo(api.get("/v1/topology").body());
@@ -201,7 +203,7 @@ class AuditApiTest {
         return query.toString();
     }
 
-    private static void assertValid(String path, Answer answer) {
+    private static void assertValid(String path, ApiResponse answer) {
         var responses = DOCUMENT.at("/paths/" + path.replace("/", "~1") + "/get/responses");
         var code = Integer.toString(answer.status());
         assertThat(responses.has(code)).as("%s documents the status code %s", path, code).isTrue();

@@ -45,15 +45,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests mutual TLS authentication and authorization of the authority's HTTPS API.
- */
+/** Tests mutual TLS authentication and authorization of the authority's HTTPS API. */
 class AuthorityApiTest {
     private static final IpAddress SERVER = IpAddress.parse("127.0.77.1");
     private static final IpAddress CLIENT = IpAddress.parse("127.0.77.2");
     private static final Instant TODAY = Instant.parse("2026-11-22T12:00:00Z");
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority ca = CertificateAuthority.create("test", TODAY, random);
     private ActorSystem system;
@@ -76,48 +74,49 @@ class AuthorityApiTest {
     }
 
     @Test
-    void cloudNodesAreAnswered() throws Exception {
+    void servesCloudNodes() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
-        var answer = ask(uri, tls(ca, "cloud2", CLIENT));
+        var answer = get(uri, tls(ca, "cloud2", CLIENT));
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.headers().firstValue("content-type")).contains("application/json");
         assertThat(answer.body()).contains("\"low\":\"edge1\"");
     }
 
     @Test
-    void managementIsForCloudNodesAlone() throws Exception {
+    void restrictsManagementRoutesToCloudNodes() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER)).resolve("/management/alive");
-        assertThat(ask(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
-        assertThat(ask(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
+        assertThat(get(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
+        assertThat(get(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
     }
 
     @Test
-    void othersOfTheFabricAreRefused() throws Exception {
-        var answer = ask(serve(tls(ca, "cloud1", SERVER)), tls(ca, "edge1", CLIENT));
+    void rejectsEdgeNodes() throws Exception {
+        var answer = get(serve(tls(ca, "cloud1", SERVER)), tls(ca, "edge1", CLIENT));
         assertThat(answer.statusCode()).isEqualTo(403);
     }
 
     @Test
-    void whoHasNoCertificateOfTheFabricGetsNothing() throws Exception {
+    void rejectsClientWithoutFabricCertificate() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
-        var strangers = CertificateAuthority.create("foreign", TODAY, random);
-        var stranger = new Insisting(identity(strangers, "cloud2", CLIENT));
-        assertThatThrownBy(() -> ask(uri, trusting(ca, stranger))).isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> ask(uri, trusting(ca))).isInstanceOf(IOException.class);
-        var own = new Insisting(identity(ca, "cloud2", CLIENT));
-        assertThat(ask(uri, trusting(ca, own)).statusCode()).isEqualTo(200);
+        var foreignCa = CertificateAuthority.create("foreign", TODAY, random);
+        var foreignClient = new FixedKeyManager(identity(foreignCa, "cloud2", CLIENT));
+        assertThatThrownBy(() -> get(uri, trusting(ca, foreignClient)))
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> get(uri, trusting(ca))).isInstanceOf(IOException.class);
+        var own = new FixedKeyManager(identity(ca, "cloud2", CLIENT));
+        assertThat(get(uri, trusting(ca, own)).statusCode()).isEqualTo(200);
     }
 
     @Test
-    void aServerThatIsNotTheAddressIsNotBelieved() throws Exception {
+    void clientRejectsServerCertificateForOtherAddress() throws Exception {
         var uri = serve(tls(ca, "cloud1", CLIENT));
-        assertThatThrownBy(() -> ask(uri, tls(ca, "cloud2", CLIENT)))
+        assertThatThrownBy(() -> get(uri, tls(ca, "cloud2", CLIENT)))
                 .isInstanceOf(SSLHandshakeException.class)
                 .hasMessageContaining("127.0.77.1");
     }
 
     @Test
-    void nobodyIsAnsweredInAnOlderTls() throws Exception {
+    void rejectsTls12() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
         var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
         try (var socket = (SSLSocket) client.createSocket(uri.getHost(), uri.getPort())) {
@@ -127,10 +126,10 @@ class AuthorityApiTest {
     }
 
     @Test
-    void whoeverAsksNonsenseIsToldSo() throws Exception {
+    void returnsClientErrorForMalformedRequest() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
         var client = tls(ca, "cloud2", CLIENT).getSocketFactory();
-        var nonsense =
+        var malformedTargets =
                 List.of(
                         "/v1/history?name=%zz",
                         "/v1/history?name=%00",
@@ -140,7 +139,7 @@ class AuthorityApiTest {
                         "/v1/" + "x".repeat(100_000),
                         "//",
                         "*");
-        for (var target : nonsense) {
+        for (var target : malformedTargets) {
             try (var socket = client.createSocket(uri.getHost(), uri.getPort())) {
                 var request = "GET %s HTTP/1.1\r\nHost: %s\r\n\r\n".formatted(target, SERVER);
                 socket.getOutputStream().write(request.getBytes(US_ASCII));
@@ -151,7 +150,7 @@ class AuthorityApiTest {
     }
 
     @Test
-    void nothingIsWritten() throws Exception {
+    void rejectsDeleteMethod() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
         var delete = HttpRequest.newBuilder(uri).DELETE().build();
         assertThat(send(delete, tls(ca, "cloud2", CLIENT)).statusCode()).isEqualTo(405);
@@ -160,10 +159,10 @@ class AuthorityApiTest {
     private URI serve(SSLContext tls) {
         var api =
                 new AuditApi(
-                        new Story().trail(),
-                        InstantSource.fixed(Story.END),
-                        Story::present,
-                        Story::inquired);
+                        new SampleAuditHistory().trail(),
+                        InstantSource.fixed(SampleAuditHistory.END),
+                        SampleAuditHistory::liveStatus,
+                        SampleAuditHistory::diagnosticsReply);
         var binding =
                 new AuthorityApi(
                                 api,
@@ -183,7 +182,7 @@ class AuthorityApiTest {
         return holder.getSubjectX500Principal().getName().contains("cloud");
     }
 
-    private static HttpResponse<String> ask(URI uri, SSLContext tls) throws Exception {
+    private static HttpResponse<String> get(URI uri, SSLContext tls) throws Exception {
         return send(HttpRequest.newBuilder(uri).build(), tls);
     }
 
@@ -202,7 +201,7 @@ class AuthorityApiTest {
             throws IOException {
         var identity = identity(issuer, name, address);
         return TlsContexts.of(
-                TlsStores.write(Files.createTempDirectory(folder, "node"), identity, random));
+                TlsStores.write(Files.createTempDirectory(directory, "node"), identity, random));
     }
 
     private TlsIdentity identity(CertificateAuthority issuer, String name, IpAddress address) {
@@ -227,10 +226,10 @@ class AuthorityApiTest {
     /**
      * A key manager that presents its certificate regardless of which issuers the server accepts.
      */
-    private static final class Insisting extends X509ExtendedKeyManager {
+    private static final class FixedKeyManager extends X509ExtendedKeyManager {
         private final TlsIdentity identity;
 
-        Insisting(TlsIdentity identity) {
+        FixedKeyManager(TlsIdentity identity) {
             this.identity = identity;
         }
 

@@ -16,54 +16,51 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
-/**
- * Checks that every request URI produces either a result or a one-line error.
- */
+/** Checks that every request URI produces either a result or a one-line error. */
 class RequestUriProperties {
     private final AuditApi api =
             new AuditApi(
-                    new Story().trail(),
-                    InstantSource.fixed(Story.END),
-                    Story::present,
-                    Story::inquired);
+                    new SampleAuditHistory().trail(),
+                    InstantSource.fixed(SampleAuditHistory.END),
+                    SampleAuditHistory::liveStatus,
+                    SampleAuditHistory::diagnosticsReply);
 
     @Property(tries = 3_000)
-    void nonsenseIsAnsweredInALine(@ForAll("targets") String target) {
+    void arbitraryUriReturnsResultOrOneLineError(@ForAll("targets") String target) {
         var answer = api.get(target);
-        assertThat(answer.status()).isIn(Answer.OK, Answer.WRONG, Answer.NOT_FOUND);
-        if (answer.status() != Answer.OK) {
+        assertThat(answer.status())
+                .isIn(ApiResponse.OK, ApiResponse.BAD_REQUEST, ApiResponse.NOT_FOUND);
+        if (answer.status() != ApiResponse.OK) {
             assertThat(answer.body().get("problem").textValue()).isNotBlank().doesNotContain("\n");
         }
         assertThat(api.line("GET " + target)).startsWith("{\"status\":" + answer.status());
     }
 
     @Example
-    void aQuestionHasAnEnd() {
-        var question = "/v1/history?name=" + "x".repeat(RequestUri.LENGTH_MAX);
-        assertThat(api.get(question).body().get("problem").textValue()).contains("ask less");
+    void rejectsOverlongUri() {
+        var request = "/v1/history?name=" + "x".repeat(RequestUri.LENGTH_MAX);
+        assertThat(api.get(request).body().get("problem").textValue()).contains("ask less");
     }
 
-    /**
-     * The in-memory audit trail of this test accepts any year, but a database does not.
-     */
+    /** The in-memory audit trail of this test accepts any year, but a database does not. */
     @Property
-    void aTimeThatNoJournalHoldsIsRefused(@ForAll("farTimes") String target) {
+    void rejectsTimeOutsideSupportedYears(@ForAll("outOfRangeTimes") String target) {
         var answer = api.get(target);
 
-        assertThat(answer.status()).isEqualTo(Answer.WRONG);
+        assertThat(answer.status()).isEqualTo(ApiResponse.BAD_REQUEST);
         assertThat(answer.body().get("problem").textValue()).contains("a year from 1970 to 9999");
     }
 
     @Provide
-    Arbitrary<String> farTimes() {
-        var question =
+    Arbitrary<String> outOfRangeTimes() {
+        var request =
                 Arbitraries.of(
                         "/v1/history?name=edge1&since=",
                         "/v1/history?name=edge1&until=",
                         "/v1/status?at=",
                         "/v1/topology?at=");
         var time = Arbitraries.of("1969-12-31T23:59:59Z", "%2B10000-01-01T00:00:00Z");
-        return Combinators.combine(question, time).as(String::concat);
+        return Combinators.combine(request, time).as(String::concat);
     }
 
     @Provide

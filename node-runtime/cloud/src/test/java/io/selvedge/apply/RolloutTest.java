@@ -26,33 +26,34 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests rolling out changes to the demo's manifests, with scripted replies from the authority and the nodes.
+ * Tests rolling out changes to the demo's manifests, with scripted replies from the authority and
+ * the nodes.
  */
 class RolloutTest {
     @TempDir private static Path home;
-    private static DemoPlace demo;
+    private static DemoCloudNode demo;
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
     private final StringWriter progress = new StringWriter();
     private final Deque<Map<String, Object>> statuses = new ArrayDeque<>();
     private final Deque<List<Map<String, Object>>> checks = new ArrayDeque<>();
-    private ManifestLocation place;
+    private ManifestLocation location;
 
     @BeforeAll
-    static void enrol() throws IOException {
-        demo = DemoPlace.make(home);
+    static void enroll() throws IOException {
+        demo = DemoCloudNode.create(home);
     }
 
     @BeforeEach
     void open() throws IOException {
         demo.reset();
-        place = ManifestLocation.of(demo.config());
-        Files.deleteIfExists(place.folders().awaited());
+        location = ManifestLocation.of(demo.config());
+        Files.deleteIfExists(location.directories().pendingNodes());
         statuses.add(status("", "nodes.yaml:1:1: was wrong before; fix it"));
     }
 
     @Test
-    void whatStandsInKubernetesIsNotForFiles() throws IOException {
+    void rejectsFileChangesWhenManifestsAreInKubernetes() throws IOException {
         var text = Files.readString(demo.config());
         var ofCluster = text.replaceAll("folder = .*", "kubernetes = /etc/selvedge/kubeconfig");
         var config = Files.writeString(demo.config().resolveSibling("cluster.conf"), ofCluster);
@@ -63,24 +64,24 @@ class RolloutTest {
     }
 
     @Test
-    void waitsForTheAuthorityAndTwiceForTheNodes() throws Exception {
-        var draft =
+    void waitsForAuthorityAndTwoConsecutiveHealthyChecks() throws Exception {
+        var change =
                 apply(
-                        DemoPlace.text("communities.yaml")
+                        DemoCloudNode.text("communities.yaml")
                                 .replace(", beijing.edge4]\n---", "]\n---"));
         statuses.add(status("another"));
-        statuses.add(status(wanted(draft), "the node edge9 has no keys"));
+        statuses.add(status(desiredHash(change), "the node edge9 has no keys"));
         checks.add(List.of(check("edge1", false, "healthy"), check("edge2", true, "down")));
         checks.add(all("healthy"));
         checks.add(List.of(check("edge1", true, "degraded")));
         checks.add(all("healthy"));
         checks.add(all("healthy"));
 
-        var outcome = rollout(10).make(draft);
+        var outcome = rollout(10).apply(change);
 
         assertThat(checks).hasSize(1);
-        assertThat(outcome.change()).isEqualTo(wanted(draft));
-        assertThat(outcome.says())
+        assertThat(outcome.change()).isEqualTo(desiredHash(change));
+        assertThat(outcome.message())
                 .contains("tunnels", "filter pairs -2", "nodes concerned carry it");
         assertThat(outcome.problems()).containsExactly("the node edge9 has no keys");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
@@ -93,26 +94,27 @@ class RolloutTest {
     }
 
     @Test
-    void whatIsWrongIsRefusedBeforeAnythingIsWritten() throws Exception {
-        var text = DemoPlace.text("communities.yaml");
-        var draft = apply(text.replace("[beijing.edge3", "[beijing.edge7, edge3"));
+    void rejectsInvalidChangeBeforeWritingFiles() throws Exception {
+        var text = DemoCloudNode.text("communities.yaml");
+        var change = apply(text.replace("[beijing.edge3", "[beijing.edge7, edge3"));
 
-        refused(
-                draft,
+        assertRejected(
+                change,
                 ExitCode.REFUSED,
                 "communities.yaml:14:28: spec.members[1]: 'edge3' is not cluster.node; write it as beijing.edge3");
         assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
 
-        refused(
-                ProposedChange.of(place, null, "node/edge1"),
+        assertRejected(
+                ProposedChange.of(location, null, "node/edge1"),
                 ExitCode.REFUSED,
                 "as other files would then be wrong:\n  communities.yaml:7:13: spec.members[0]: no Node is named edge1");
-        assertThat(demo.manifests().resolve("nodes.yaml")).hasContent(DemoPlace.text("nodes.yaml"));
+        assertThat(demo.manifests().resolve("nodes.yaml"))
+                .hasContent(DemoCloudNode.text("nodes.yaml"));
     }
 
     @Test
-    void whoBecomesACloudNodeWithoutAWordOfItIsSaid() throws Exception {
-        var nodes = folder.resolve("more.yaml");
+    void warnsWhenNodeWithoutEdgeLabelBecomesCloudNode() throws Exception {
+        var nodes = directory.resolve("more.yaml");
         Files.writeString(
                 nodes,
                 """
@@ -121,104 +123,104 @@ class RolloutTest {
                 metadata: { name: edge8, labels: { node-role.kubernetes.io/plant: "" } }
                 spec: { podCIDRs: [10.244.8.0/24] }
                 """);
-        var said = "cloud nodes, as they have no label node-role.kubernetes.io/edge: edge8";
-        assertThat(ProposedChange.of(place, nodes, null).notes()).containsExactly(said);
-        assertThat(Validation.alone(nodes).notes()).containsExactly(said);
-        assertThat(Validation.alone(demo.manifests()).notes()).isEmpty();
+        var expectedNote = "cloud nodes, as they have no label node-role.kubernetes.io/edge: edge8";
+        assertThat(ProposedChange.of(location, nodes, null).notes()).containsExactly(expectedNote);
+        assertThat(ValidationResult.standalone(nodes).notes()).containsExactly(expectedNote);
+        assertThat(ValidationResult.standalone(demo.manifests()).notes()).isEmpty();
     }
 
     @Test
-    void whatWasWrongBeforeHindersNobody() throws Exception {
+    void existingErrorDoesNotBlockUnrelatedChange() throws Exception {
         var nodes = demo.manifests().resolve("nodes.yaml");
         Files.writeString(nodes, Files.readString(nodes).replace("10.244.3.0/24", "10.244.3.0/33"));
-        var draft = apply(DemoPlace.text("communities.yaml").replace("line-2", "line-3"));
+        var change = apply(DemoCloudNode.text("communities.yaml").replace("line-2", "line-3"));
 
-        assertThat(draft.errors()).isEmpty();
-        assertThat(draft.wanted().errors()).hasSize(1);
+        assertThat(change.errors()).isEmpty();
+        assertThat(change.desired().errors()).hasSize(1);
     }
 
     @Test
-    void whatTheAuthorityRefusesIsTakenBack() throws Exception {
-        var text = DemoPlace.text("communities.yaml");
-        var draft = apply(text.replace("line-2", "line-3"));
+    void rollsBackChangeThatAuthorityRejects() throws Exception {
+        var text = DemoCloudNode.text("communities.yaml");
+        var change = apply(text.replace("line-2", "line-3"));
         statuses.add(status("", "communities.yaml:3:1: not with me; go"));
 
-        refused(draft, ExitCode.REFUSED, "not with me");
+        assertRejected(change, ExitCode.REFUSED, "not with me");
 
         assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
-        var other = folder.resolve("more.yaml");
+        var other = directory.resolve("more.yaml");
         Files.writeString(other, text.replace("line-", "more-"));
         statuses.add(status(""));
         statuses.add(status("", "more.yaml:3:1: not with me; go"));
-        refused(ProposedChange.of(place, other, null), ExitCode.REFUSED, "not with me");
+        assertRejected(ProposedChange.of(location, other, null), ExitCode.REFUSED, "not with me");
         assertThat(demo.manifests().resolve("more.yaml")).doesNotExist();
-        assertThat(place.folders().awaited()).isEmptyFile();
+        assertThat(location.directories().pendingNodes()).isEmptyFile();
     }
 
     @Test
-    void whoLagsBehindIsNamedAsOftenAsItIsTried() throws Exception {
-        var draft =
+    void reportsOutdatedNodeOnEveryAttempt() throws Exception {
+        var change =
                 apply(
-                        DemoPlace.text("communities.yaml")
+                        DemoCloudNode.text("communities.yaml")
                                 .replace(", beijing.edge4]\n---", "]\n---"));
-        statuses.add(status(wanted(draft)));
+        statuses.add(status(desiredHash(change)));
         checks.add(all("healthy"));
-        var silent = new ArrayList<>(all("healthy"));
-        silent.removeIf(node -> "edge1".equals(node.get("node")));
-        silent.add(Map.of("node", "edge1", "problem", "does not answer"));
-        checks.add(silent);
+        var withUnresponsiveEdge = new ArrayList<>(all("healthy"));
+        withUnresponsiveEdge.removeIf(node -> "edge1".equals(node.get("node")));
+        withUnresponsiveEdge.add(Map.of("node", "edge1", "problem", "does not answer"));
+        checks.add(withUnresponsiveEdge);
 
-        assertThatThrownBy(() -> rollout(1).make(draft))
+        assertThatThrownBy(() -> rollout(1).apply(change))
                 .isInstanceOfSatisfying(
                         CommandException.class,
                         lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
                 .hasMessageContaining(
                         "behind are edge1 (does not answer); see: selvedge convergence "
-                                + wanted(draft));
+                                + desiredHash(change));
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
 
-        var again = ProposedChange.of(place, folder.resolve("communities.yaml"), null);
-        assertThatThrownBy(() -> rollout(1).make(again)).hasMessageContaining("behind are edge1");
+        var again = ProposedChange.of(location, directory.resolve("communities.yaml"), null);
+        assertThatThrownBy(() -> rollout(1).apply(again)).hasMessageContaining("behind are edge1");
 
         checks.add(all("healthy"));
-        assertThat(rollout(10).make(again).says()).endsWith("nodes concerned carry it");
-        assertThat(rollout(10).make(again).says()).doesNotContain("concerned");
+        assertThat(rollout(10).apply(again).message()).endsWith("nodes concerned carry it");
+        assertThat(rollout(10).apply(again).message()).doesNotContain("concerned");
     }
 
     @Test
-    void withoutPatienceNobodyIsAsked() throws Exception {
+    void queriesNoNodeWhenTimeoutIsZero() throws Exception {
         statuses.clear();
 
-        var outcome = rollout(0).make(ProposedChange.of(place, null, "communities.yaml"));
+        var outcome = rollout(0).apply(ProposedChange.of(location, null, "communities.yaml"));
 
-        assertThat(outcome.says()).contains("nobody was waited for");
+        assertThat(outcome.message()).contains("nobody was waited for");
         assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
-        assertThat(new PendingNodes(place.folders().awaited()).nodes())
+        assertThat(new PendingNodes(location.directories().pendingNodes()).nodes())
                 .as("nodes that the next rollout must wait for")
                 .contains("edge1");
     }
 
-    private void refused(ProposedChange draft, ExitCode code, String says) {
-        assertThatThrownBy(() -> rollout(10).make(draft))
+    private void assertRejected(ProposedChange change, ExitCode code, String expectedMessage) {
+        assertThatThrownBy(() -> rollout(10).apply(change))
                 .isInstanceOfSatisfying(
                         CommandException.class,
-                        refusal -> assertThat(refusal.code()).isEqualTo(code))
-                .hasMessageContaining(says);
+                        rejection -> assertThat(rejection.code()).isEqualTo(code))
+                .hasMessageContaining(expectedMessage);
     }
 
     private ProposedChange apply(String communities) throws IOException {
-        var file = folder.resolve("communities.yaml");
+        var file = directory.resolve("communities.yaml");
         Files.writeString(file, communities);
-        return ProposedChange.of(place, file, null);
+        return ProposedChange.of(location, file, null);
     }
 
-    private static String wanted(ProposedChange draft) throws IOException {
-        return IntentHash.of(draft.wanted().good());
+    private static String desiredHash(ProposedChange change) throws IOException {
+        return IntentHash.of(change.desired().good());
     }
 
-    private static Map<String, Object> status(String wanted, String... problems) {
-        return Map.of("desired", wanted, "problems", List.of(problems));
+    private static Map<String, Object> status(String desiredHash, String... problems) {
+        return Map.of("desired", desiredHash, "problems", List.of(problems));
     }
 
     private static List<Map<String, Object>> all(String health) {
@@ -234,10 +236,11 @@ class RolloutTest {
     }
 
     /**
-     * Creates a rollout whose observer returns the queued replies in order and then repeats the last reply.
+     * Creates a rollout whose observer returns the queued replies in order and then repeats the
+     * last reply.
      */
     private Rollout rollout(int seconds) {
-        var onlooker =
+        var observer =
                 new RolloutObserver() {
                     @Override
                     public JsonView status() {
@@ -250,7 +253,7 @@ class RolloutTest {
                     }
                 };
         return new Rollout(
-                onlooker,
+                observer,
                 Duration.ofSeconds(seconds),
                 new PrintWriter(progress),
                 Duration.ofMillis(1));

@@ -15,7 +15,7 @@ import io.selvedge.membership.ClusterTimings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,44 +43,43 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that cloud nodes that share a PostgreSQL database and start together form a single Akka cluster. {@code -Dbootstrap.rounds} sets the number of repetitions.
+ * Checks that cloud nodes that share a PostgreSQL database and start together form a single Akka
+ * cluster. {@code -Dbootstrap.rounds} sets the number of repetitions.
  */
 @Tag("cluster")
 class BootstrapIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final List<IpAddress> ALL =
             Stream.of("127.0.83.1", "127.0.83.2", "127.0.83.3").map(IpAddress::parse).toList();
 
-    /**
-     * A fixed port below the kernel's ephemeral port range.
-     */
+    /** A fixed port below the kernel's ephemeral port range. */
     private static final int PORT = 2551;
 
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority issuer =
             CertificateAuthority.create("test", Instant.now(), random);
     private final List<CloudAuthority> authorities = new ArrayList<>();
-    private final List<AkkaClusterManager> planes = new ArrayList<>();
-    @TempDir private Path folder;
+    private final List<AkkaClusterManager> managers = new ArrayList<>();
+    @TempDir private Path directory;
     private JournalSettings journal;
 
     @BeforeEach
     void makeDatabase() throws IOException {
         var database = POSTGRES.newDatabase();
-        AtomicFile.writeSecret(folder.resolve("password"), database.password());
+        AtomicFile.writeSecret(directory.resolve("password"), database.password());
         journal =
                 JournalSettings.parse(
-                        database.url(), folder.resolve("password").toString(), folder);
-        Keys.mint(folder.resolve("key"));
+                        database.url(), directory.resolve("password").toString(), directory);
+        KeyFixtures.writeNewKey(directory.resolve("key"));
     }
 
     @AfterEach
-    void end() {
-        planes.forEach(AkkaClusterManager::close);
-        await().atMost(PATIENCE)
-                .until(() -> planes.stream().allMatch(plane -> plane.uptime().isZero()));
+    void stop() {
+        managers.forEach(AkkaClusterManager::close);
+        await().atMost(TIMEOUT)
+                .until(() -> managers.stream().allMatch(manager -> manager.uptime().isZero()));
         authorities.forEach(CloudAuthority::close);
     }
 
@@ -90,19 +89,20 @@ class BootstrapIT {
 
     @ParameterizedTest
     @MethodSource("rounds")
-    void threeBecomeOneCluster(int round) throws IOException {
+    void threeNodesFormOneClusterInAnyStartOrder(int round) throws IOException {
         var order = new ArrayList<>(ALL);
         Collections.shuffle(order, new Random(round));
         start(order);
-        planes.forEach(plane -> plane.update(ALL));
+        managers.forEach(manager -> manager.update(ALL));
         awaitOneCluster();
     }
 
     /**
-     * No cluster manager receives the peer addresses here, so Akka Management alone must discover the nodes.
+     * No cluster manager receives the peer addresses here, so Akka Management alone must discover
+     * the nodes.
      */
     @Test
-    void twoDoWithoutTheFirstWhichJoinsThemLater() throws IOException {
+    void twoNodesFormClusterAndFirstNodeJoinsLater() throws IOException {
         start(ALL.subList(1, 3));
         awaitOneCluster();
         start(ALL.subList(0, 1));
@@ -110,14 +110,15 @@ class BootstrapIT {
     }
 
     private void awaitOneCluster() {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(planes)
-                                .allSatisfy(plane ->
-                                        assertThat(plane.members())
+                        assertThat(managers)
+                                .allSatisfy(manager ->
+                                        assertThat(manager.members())
                                                 .extracting(ClusterMember::status)
                                                 .isEqualTo(
-                                                        Collections.nCopies(planes.size(), "Up"))));
+                                                        Collections.nCopies(
+                                                                managers.size(), "Up"))));
     }
 
     private void start(List<IpAddress> nodes) throws IOException {
@@ -127,7 +128,9 @@ class BootstrapIT {
                         .map(IpAddress::toString)
                         .collect(Collectors.toCollection(TreeSet::new));
         for (var node : nodes) {
-            var stores = Keys.stores(issuer, node, Files.createTempDirectory(folder, "stores"));
+            var stores =
+                    KeyFixtures.stores(
+                            issuer, node, Files.createTempDirectory(directory, "stores"));
             var api =
                     new CloudAuthority.Api(
                             node,
@@ -138,11 +141,11 @@ class BootstrapIT {
                             _ -> "{\"status\":503}",
                             (_, _) -> {});
             var parts =
-                    new CloudAuthority.Parts(
+                    new CloudAuthority.Parameters(
                             "beijing",
                             node.toString(),
                             names,
-                            folder.resolve("key"),
+                            directory.resolve("key"),
                             journal,
                             api,
                             null,
@@ -151,7 +154,7 @@ class BootstrapIT {
                     CloudAuthority.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
             authorities.add(authority);
-            var place =
+            var settings =
                     new ClusterSettings(
                             node,
                             PORT,
@@ -160,8 +163,11 @@ class BootstrapIT {
                             stores);
             ready.add(() ->
                     AkkaClusterManager.start(
-                            place, ClusterTimings.defaults(), () -> true, authority.tenant()));
+                            settings,
+                            ClusterTimings.defaults(),
+                            () -> true,
+                            authority.component()));
         }
-        ready.forEach(plane -> planes.add(plane.get()));
+        ready.forEach(manager -> managers.add(manager.get()));
     }
 }

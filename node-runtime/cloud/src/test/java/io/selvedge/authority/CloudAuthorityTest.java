@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.api.Story;
-import io.selvedge.authority.Enrolment.Result.Enrolled;
-import io.selvedge.authority.files.AuthorityFolders;
-import io.selvedge.authority.files.RegistrationsFolder;
+import io.selvedge.api.SampleAuditHistory;
+import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ClusterSettings;
@@ -58,48 +58,53 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a cloud node's authority with the demo's manifests, an H2 journal and a real Akka cluster on the loopback interface.
+ * Tests a cloud node's authority with the demo's manifests, an H2 journal and a real Akka cluster
+ * on the loopback interface.
  */
 class CloudAuthorityTest {
     private static final IpAddress ADDRESS = IpAddress.parse("127.0.81.1");
     private static final IpAddress EDGE = IpAddress.parse("127.0.81.2");
-    private static final Duration SOON = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority issuer =
             CertificateAuthority.create("test", Instant.now(), random);
     private final Set<SignedRecord> published = ConcurrentHashMap.newKeySet();
     @TempDir private Path temp;
-    private AuthorityFolders folders = new AuthorityFolders(Path.of(""), Path.of(""), Path.of(""));
+    private AuthorityDirectories directories =
+            new AuthorityDirectories(Path.of(""), Path.of(""), Path.of(""));
 
     private int apiPort;
     private int clusterPort;
     private TlsStores stores = new TlsStores(Path.of(""), Path.of(""), "");
 
     @BeforeEach
-    void makeFolders() throws IOException {
-        folders = Folders.ofTheDemo(temp);
+    void createDirectories() throws IOException {
+        directories = AuthorityFixtures.demoDirectories(temp);
         stores = stores(ADDRESS);
         apiPort = freePort();
         clusterPort = freePort();
-        Files.setPosixFilePermissions(folders.key(), PosixFilePermissions.fromString("rw-------"));
+        Files.setPosixFilePermissions(
+                directories.key(), PosixFilePermissions.fromString("rw-------"));
     }
 
     @Test
-    void publishesWhatWasEnrolledVerbatimAndThenWhatIsNew() throws Exception {
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(), new TreeSet<>());
+    void republishesEnrolledRecordsUnchangedAndThenChanges() throws Exception {
+        var enrolled = (Enrolled) Enrollment.run(directories, journal(), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
 
         run(
                 before,
                 _ -> {
-                    await("the records from enrollment are published with their original" + " signatures")
-                            .atMost(SOON)
+                    await(
+                                    "the records from enrollment are published with their original"
+                                            + " signatures")
+                            .atMost(TIMEOUT)
                             .until(() -> published.containsAll(before));
                     assertThat(published).isEqualTo(before);
-                    Files.delete(folders.intent().resolve("communities.yaml"));
+                    Files.delete(directories.intent().resolve("communities.yaml"));
                     await("the Communities are removed")
-                            .atMost(SOON)
+                            .atMost(TIMEOUT)
                             .until(() -> published.size() > before.size());
                 });
         var known = new HashSet<>(published);
@@ -108,13 +113,17 @@ class CloudAuthorityTest {
                 known,
                 _ ->
                         await("all current records are published after a restart")
-                                .atMost(SOON)
+                                .atMost(TIMEOUT)
                                 .until(() ->
                                         newest(published).keySet().equals(newest(known).keySet())));
-        var stood = newest(known);
+        var newestBeforeRestart = newest(known);
         published.stream()
-                .filter(record -> record.version().compareTo(version(stood, record)) <= 0)
-                .forEach(record -> assertThat(known).as("the record is unchanged since it was signed").contains(record));
+                .filter(record ->
+                        record.version().compareTo(version(newestBeforeRestart, record)) <= 0)
+                .forEach(record ->
+                        assertThat(known)
+                                .as("the record is unchanged since it was signed")
+                                .contains(record));
     }
 
     private static Version version(Map<Slot, SignedRecord> of, SignedRecord record) {
@@ -132,38 +141,39 @@ class CloudAuthorityTest {
     }
 
     /**
-     * The manifests do not reveal a duplicate key. Only the entity that assigns addresses and keys to nodes detects it.
+     * The manifests do not reveal a duplicate key. Only the entity that assigns addresses and keys
+     * to nodes detects it.
      */
     @Test
-    void saysWhatItsEntitiesRefuse() throws Exception {
-        Enrolment.run(folders, journal(), new TreeSet<>());
-        var registrations = new RegistrationsFolder(folders.registrations());
+    void statusReportsRegistrationRejectedByEntity() throws Exception {
+        Enrollment.run(directories, journal(), new TreeSet<>());
+        var registrations = new RegistrationStore(directories.registrations());
         registrations.put("edge2", registrations.of("edge1"));
 
         run(
                 Set.of(),
                 _ ->
-                        await().atMost(SOON)
+                        await().atMost(TIMEOUT)
                                 .untilAsserted(() ->
-                                        assertThat(ask("/v1/status"))
+                                        assertThat(get("/v1/status"))
                                                 .contains(
                                                         "node edge2 is registered with a key of another node")));
     }
 
     @Test
-    void takesWhatNodesReportOnceTheClusterPlaneStands() throws Exception {
+    void acceptsNodeReportsOnceAkkaClusterIsUp() throws Exception {
         var hello = new ReportMessage.Hello(7, 0);
         var edge = new Subject("beijing", "edge1");
         run(
                 Set.of(),
                 authority -> {
                     await("an epoch is opened")
-                            .atMost(SOON)
+                            .atMost(TIMEOUT)
                             .ignoreException(CompletionException.class)
                             .until(() ->
                                     authority
                                             .reports()
-                                            .hand(edge, hello)
+                                            .submit(edge, hello)
                                             .toCompletableFuture()
                                             .join()
                                             .equals(new Receipt.Opened(1, 0, true)));
@@ -171,92 +181,104 @@ class CloudAuthorityTest {
     }
 
     @Test
-    void aKeyThatOthersCanReadIsRefused() throws Exception {
-        Files.setPosixFilePermissions(folders.key(), PosixFilePermissions.fromString("rw-r--r--"));
+    void rejectsWorldReadableKeyFile() throws Exception {
+        Files.setPosixFilePermissions(
+                directories.key(), PosixFilePermissions.fromString("rw-r--r--"));
 
-        assertThatThrownBy(() -> CloudAuthority.open(parts(), held(Set.of()), _ -> {}))
+        assertThatThrownBy(() -> CloudAuthority.open(parts(), recordLookup(Set.of()), _ -> {}))
                 .hasMessageContaining("chmod 600");
     }
 
     @Test
-    void answersWhatItDecidedAndWhyOverItsApi() throws Exception {
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(), new TreeSet<>());
+    void servesGrantHistoryOverApi() throws Exception {
+        var enrolled = (Enrolled) Enrollment.run(directories, journal(), new TreeSet<>());
         run(Set.copyOf(enrolled.published()), _ -> awaitHistory("edge1", "granted"));
     }
 
     @Test
-    void goesOnAndTellsWhatItDecidesAfterARestartWithoutWaitingForEdges() throws Exception {
-        Enrolment.run(folders, journal(), new TreeSet<>());
-        try (var authority = CloudAuthority.open(parts(), held(Set.of()), published::addAll)) {
+    void resumesAfterRestartWithoutWaitingForEdges() throws Exception {
+        Enrollment.run(directories, journal(), new TreeSet<>());
+        try (var authority =
+                CloudAuthority.open(parts(), recordLookup(Set.of()), published::addAll)) {
             var cloud =
-                    plane(ADDRESS, ClusterSettings.CLOUD, Role.CLOUD, stores, authority.tenant());
-            var edge = plane(EDGE, "plant-a", Role.EDGE, stores(EDGE), ClusterComponent.NONE);
+                    startManager(
+                            ADDRESS,
+                            ClusterSettings.CLOUD,
+                            Role.CLOUD,
+                            stores,
+                            authority.component());
+            var edge =
+                    startManager(EDGE, "plant-a", Role.EDGE, stores(EDGE), ClusterComponent.NONE);
             try {
                 cloud.update(List.of(ADDRESS));
                 edge.update(List.of(ADDRESS));
-                await().atMost(SOON).until(() -> isUpWith(cloud, 2) && isUpWith(edge, 2));
+                await().atMost(TIMEOUT).until(() -> isUpWith(cloud, 2) && isUpWith(edge, 2));
                 awaitHistory("edge1", "granted");
-                var life = cloud.uptime();
+                var uptimeBeforeKill = cloud.uptime();
                 cloud.kill();
-                await().atMost(SOON).until(() -> cloud.uptime().compareTo(life) < 0);
-                await().atMost(SOON).until(() -> isUpWith(cloud, 1));
-                Files.delete(folders.intent().resolve("communities.yaml"));
+                await().atMost(TIMEOUT).until(() -> cloud.uptime().compareTo(uptimeBeforeKill) < 0);
+                await().atMost(TIMEOUT).until(() -> isUpWith(cloud, 1));
+                Files.delete(directories.intent().resolve("communities.yaml"));
                 awaitHistory("line-1", "removed");
             } finally {
                 edge.close();
                 cloud.close();
-                await().atMost(SOON).until(() -> cloud.uptime().isZero() && edge.uptime().isZero());
+                await().atMost(TIMEOUT)
+                        .until(() -> cloud.uptime().isZero() && edge.uptime().isZero());
             }
         }
     }
 
     @Test
-    void ofThoseThatCouldWriteToKubernetesOneDoes() throws Exception {
-        var places = List.of(ADDRESS, EDGE, IpAddress.parse("127.0.81.3"));
-        var turns = new CopyOnWriteArrayList<String>();
-        var planes = new ArrayList<AkkaClusterManager>();
+    void onlyOneEligibleNodeWritesToKubernetes() throws Exception {
+        var addresses = List.of(ADDRESS, EDGE, IpAddress.parse("127.0.81.3"));
+        var roleChanges = new CopyOnWriteArrayList<String>();
+        var managers = new ArrayList<AkkaClusterManager>();
         try {
-            for (var place : places) {
-                int number = planes.size();
-                var duty = new SingletonRole("writer", turn -> turns.add(number + " " + turn));
-                var plane =
-                        plane(
-                                place,
+            for (var address : addresses) {
+                int number = managers.size();
+                var singleton =
+                        new SingletonRole(
+                                "writer", active -> roleChanges.add(number + " " + active));
+                var manager =
+                        startManager(
+                                address,
                                 ClusterSettings.CLOUD,
                                 Role.CLOUD,
-                                stores(place),
-                                number == 0 ? new RemoteQueryService((_, _) -> "") : duty);
-                planes.add(plane);
-                plane.update(List.of(ADDRESS));
-                await().atMost(SOON).until(() -> isUpWith(plane, planes.size()));
+                                stores(address),
+                                number == 0 ? new RemoteQueryService((_, _) -> "") : singleton);
+                managers.add(manager);
+                manager.update(List.of(ADDRESS));
+                await().atMost(TIMEOUT).until(() -> isUpWith(manager, managers.size()));
             }
-            await().atMost(SOON).until(() -> !turns.isEmpty());
-            planes.get(1).kill();
+            await().atMost(TIMEOUT).until(() -> !roleChanges.isEmpty());
+            managers.get(1).kill();
 
-            await().atMost(SOON).until(() -> turns.size() > 2);
-            assertThat(turns).containsExactly("1 true", "1 false", "2 true");
+            await().atMost(TIMEOUT).until(() -> roleChanges.size() > 2);
+            assertThat(roleChanges).containsExactly("1 true", "1 false", "2 true");
         } finally {
-            planes.forEach(AkkaClusterManager::close);
+            managers.forEach(AkkaClusterManager::close);
         }
     }
 
-    private static boolean isUpWith(AkkaClusterManager plane, int count) {
-        return plane.members().stream().filter(member -> member.status().equals("Up")).count()
+    private static boolean isUpWith(AkkaClusterManager manager, int count) {
+        return manager.members().stream().filter(member -> member.status().equals("Up")).count()
                 == count;
     }
 
     private void awaitHistory(String name, String event) {
         await("the history shows that %s was %s".formatted(name, event))
-                .atMost(SOON)
+                .atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(ask("/v1/history?name=" + name))
+                        assertThat(get("/v1/history?name=" + name))
                                 .contains("\"event\":\"%s\"".formatted(event)));
     }
 
     /**
-     * Sends a GET request over HTTPS, as another cloud node would, and returns the body or the I/O error.
+     * Sends a GET request over HTTPS, as another cloud node would, and returns the body or the I/O
+     * error.
      */
-    private String ask(String target) throws Exception {
+    private String get(String target) throws Exception {
         var uri = URI.create("https://%s:%d%s".formatted(ADDRESS, apiPort, target));
         try (var client = HttpClient.newBuilder().sslContext(TlsContexts.of(stores)).build()) {
             return client.send(
@@ -268,47 +290,53 @@ class CloudAuthorityTest {
         }
     }
 
-    private interface Act {
+    private interface TestBody {
         void run(CloudAuthority authority) throws Exception;
     }
 
-    private void run(Set<SignedRecord> fabric, Act act) throws Exception {
-        try (var authority = CloudAuthority.open(parts(), held(fabric), published::addAll)) {
-            var plane =
-                    plane(ADDRESS, ClusterSettings.CLOUD, Role.CLOUD, stores, authority.tenant());
+    private void run(Set<SignedRecord> fabric, TestBody body) throws Exception {
+        try (var authority =
+                CloudAuthority.open(parts(), recordLookup(fabric), published::addAll)) {
+            var manager =
+                    startManager(
+                            ADDRESS,
+                            ClusterSettings.CLOUD,
+                            Role.CLOUD,
+                            stores,
+                            authority.component());
             try {
-                plane.update(List.of(ADDRESS));
-                act.run(authority);
+                manager.update(List.of(ADDRESS));
+                body.run(authority);
             } finally {
-                plane.close();
-                await().atMost(SOON).until(() -> plane.uptime().isZero());
+                manager.close();
+                await().atMost(TIMEOUT).until(() -> manager.uptime().isZero());
             }
         }
     }
 
-    private AkkaClusterManager plane(
+    private AkkaClusterManager startManager(
             IpAddress address,
             String dataCenter,
             Role role,
             TlsStores own,
-            ClusterComponent tenant) {
+            ClusterComponent component) {
         return AkkaClusterManager.start(
                 new ClusterSettings(
                         address, clusterPort, dataCenter, new TreeSet<>(List.of(role)), own),
                 ClusterTimings.defaults(),
                 () -> true,
-                tenant);
+                component);
     }
 
-    private RecordLookup held(Set<SignedRecord> fabric) {
+    private RecordLookup recordLookup(Set<SignedRecord> fabric) {
         return _ -> CompletableFuture.completedFuture(List.copyOf(fabric));
     }
 
-    private CloudAuthority.Parts parts() {
-        return new CloudAuthority.Parts(
+    private CloudAuthority.Parameters parts() {
+        return new CloudAuthority.Parameters(
                 "beijing",
                 "cloud1",
-                folders.key(),
+                directories.key(),
                 journal(),
                 new CloudAuthority.Api(
                         ADDRESS,
@@ -316,13 +344,13 @@ class CloudAuthorityTest {
                         stores,
                         _ -> true,
                         Map::of,
-                        Story::inquired,
+                        SampleAuditHistory::diagnosticsReply,
                         (_, _) -> {}),
-                folders);
+                directories);
     }
 
     private JournalSettings journal() {
-        return JournalSettings.parse("h2", "", folders.state());
+        return JournalSettings.parse("h2", "", directories.state());
     }
 
     private static int freePort() throws IOException {
@@ -332,6 +360,6 @@ class CloudAuthorityTest {
     }
 
     private TlsStores stores(IpAddress address) throws IOException {
-        return Keys.stores(issuer, address, Files.createTempDirectory(temp, "stores"));
+        return KeyFixtures.stores(issuer, address, Files.createTempDirectory(temp, "stores"));
     }
 }

@@ -6,8 +6,8 @@ import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.api.Story;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.api.SampleAuditHistory;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.bootstrap.CloudPeers;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
@@ -40,21 +40,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the production authority of one cloud node in a separate process. Instead of running a node agent, it loads the replicated records from the file {@value #HELD} and prints each record that it publishes.
+ * Runs the production authority of one cloud node in a separate process. Instead of running a node
+ * agent, it loads the replicated records from the file {@value #RECORDS_FILE} and prints each
+ * record that it publishes.
  */
 final class CloudNodeMain {
     static final String SETTINGS = "node.properties";
-    static final String HELD = "held";
+    static final String RECORDS_FILE = "held";
     static final String CLUSTER = "beijing";
     static final String RECORD = "record ";
     static final String STATE = "state ";
 
-    private static final PrintStream WORDS =
+    private static final PrintStream STDOUT =
             new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
     private final Path home;
     private final Properties settings = new Properties();
-    private final Set<SignedRecord> held = ConcurrentHashMap.newKeySet();
+    private final Set<SignedRecord> storedRecords = ConcurrentHashMap.newKeySet();
     private volatile @Nullable ActorSystem system;
 
     private CloudNodeMain(Path home) throws Exception {
@@ -62,16 +64,14 @@ final class CloudNodeMain {
         try (var reader = new FileReader(home.resolve(SETTINGS).toFile(), StandardCharsets.UTF_8)) {
             settings.load(reader);
         }
-        if (Files.exists(home.resolve(HELD))) {
-            for (var line : Files.readAllLines(home.resolve(HELD))) {
-                held.add(SignedRecord.parse(Bytes.ofHex(line)));
+        if (Files.exists(home.resolve(RECORDS_FILE))) {
+            for (var line : Files.readAllLines(home.resolve(RECORDS_FILE))) {
+                storedRecords.add(SignedRecord.parse(Bytes.ofHex(line)));
             }
         }
     }
 
-    /**
-     * Runs until the process is killed or its parent closes standard input.
-     */
+    /** Runs until the process is killed or its parent closes standard input. */
     public static void main(String[] arguments) throws Exception {
         new CloudNodeMain(Path.of(arguments[0])).start();
         while (System.in.read() >= 0) {
@@ -86,11 +86,11 @@ final class CloudNodeMain {
         var stores = TlsStores.in(home);
         var authority =
                 CloudAuthority.open(
-                        new CloudAuthority.Parts(
+                        new CloudAuthority.Parameters(
                                 CLUSTER,
                                 setting("address"),
                                 new TreeSet<>(List.of(setting("all").split(" "))),
-                                home.resolve(AuthorityFolders.KEY_FILE),
+                                home.resolve(AuthorityDirectories.KEY_FILE),
                                 JournalSettings.parse(
                                         setting("journal"), setting("password"), home),
                                 new CloudAuthority.Api(
@@ -99,13 +99,13 @@ final class CloudNodeMain {
                                         stores,
                                         _ -> true,
                                         Map::of,
-                                        Story::inquired,
+                                        SampleAuditHistory::diagnosticsReply,
                                         (_, _) -> {}),
-                                folders(),
+                                directories(),
                                 new CloudPeers(Map::of, all, home, setting("pod-selector"))),
-                        _ -> CompletableFuture.completedFuture(List.copyOf(held)),
+                        _ -> CompletableFuture.completedFuture(List.copyOf(storedRecords)),
                         this::publish);
-        var plane =
+        var manager =
                 AkkaClusterManager.start(
                         new ClusterSettings(
                                 address,
@@ -115,42 +115,42 @@ final class CloudNodeMain {
                                 stores),
                         ClusterTimings.defaults(),
                         () -> true,
-                        authority.tenant().and(new Watch()));
-        plane.update(all);
+                        authority.component().and(new SystemCapture()));
+        manager.update(all);
         var _ =
                 Executors.newSingleThreadScheduledExecutor(
                                 Thread.ofPlatform().daemon().name("state").factory())
                         .scheduleWithFixedDelay(
-                                () -> tellState(plane), 0, 250, TimeUnit.MILLISECONDS);
+                                () -> printState(manager), 0, 250, TimeUnit.MILLISECONDS);
     }
 
-    private @Nullable AuthorityFolders folders() {
-        var fed = setting("fed");
-        return fed.isEmpty()
+    private @Nullable AuthorityDirectories directories() {
+        var manifestsRoot = setting("fed");
+        return manifestsRoot.isEmpty()
                 ? null
-                : new AuthorityFolders(
-                        Path.of(fed).resolve("intent"),
-                        Path.of(fed).resolve("registrations"),
+                : new AuthorityDirectories(
+                        Path.of(manifestsRoot).resolve("intent"),
+                        Path.of(manifestsRoot).resolve("registrations"),
                         home);
     }
 
     private void publish(List<SignedRecord> records) {
         for (var record : records) {
-            if (held.add(record)) {
+            if (storedRecords.add(record)) {
                 print(RECORD + record.bytes().hex());
             }
         }
     }
 
-    private void tellState(AkkaClusterManager plane) {
+    private void printState(AkkaClusterManager manager) {
         long up =
-                plane.members().stream()
+                manager.members().stream()
                         .filter(member -> member.status().equals("Up") && member.reachable())
                         .count();
-        print(STATE + up + " " + hostsTheCluster());
+        print(STATE + up + " " + hostsFabricEntity());
     }
 
-    private boolean hostsTheCluster() {
+    private boolean hostsFabricEntity() {
         var current = system;
         try {
             return current != null
@@ -163,14 +163,14 @@ final class CloudNodeMain {
                             .hasLocalScope();
         } catch (ExecutionException | TimeoutException | IllegalStateException elsewhere) {
             return false;
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
         }
     }
 
-    private static synchronized void print(String word) {
-        WORDS.println(word);
+    private static synchronized void print(String line) {
+        STDOUT.println(line);
     }
 
     private String setting(String name) {
@@ -181,10 +181,8 @@ final class CloudNodeMain {
         return Integer.parseInt(setting(name));
     }
 
-    /**
-     * Captures the current actor system.
-     */
-    private final class Watch implements ClusterComponent {
+    /** Captures the current actor system. */
+    private final class SystemCapture implements ClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.empty();

@@ -15,62 +15,59 @@ import java.util.List;
 import java.util.Properties;
 import java.util.function.Consumer;
 
-/**
- * Starts, kills and restarts a {@link CloudNodeMain} process.
- */
+/** Starts, kills and restarts a {@link CloudNodeMain} process. */
 final class CloudNodeProcess implements AutoCloseable {
-    /**
-     * The directory for the logs of the nodes.
-     */
+    /** The directory for the logs of the nodes. */
     private static final Path LOGS = Path.of("target", "authority-scale");
 
     private final Path home;
     private final Properties settings;
-    private final Consumer<SignedRecord> fabric;
+    private final Consumer<SignedRecord> recordListener;
     private Process process;
     private volatile int up;
-    private volatile boolean hostsTheCluster;
+    private volatile boolean hostsFabricEntity;
 
     /**
      * Starts the process.
+     *
      * @param home the directory with the node's TLS stores and the authority key
-     * @param fabric receives each record that the node publishes
+     * @param recordListener receives each record that the node publishes
      */
-    CloudNodeProcess(Path home, Properties settings, Consumer<SignedRecord> fabric)
+    CloudNodeProcess(Path home, Properties settings, Consumer<SignedRecord> recordListener)
             throws IOException {
         this.home = home;
         this.settings = settings;
-        this.fabric = fabric;
+        this.recordListener = recordListener;
         this.process = fork();
     }
 
-    /**
-     * Returns the number of cloud nodes that this node sees as Up and reachable.
-     */
+    /** Returns the number of cloud nodes that this node sees as Up and reachable. */
     int up() {
         return up;
     }
 
-    boolean hostsTheCluster() {
-        return hostsTheCluster;
+    boolean hostsFabricEntity() {
+        return hostsFabricEntity;
     }
 
     void kill() {
         process.destroyForcibly().onExit().join();
         up = 0;
-        hostsTheCluster = false;
+        hostsFabricEntity = false;
     }
 
     /**
      * Restarts the process.
-     * @param fed the parent of the manifest and registration directories, or empty if this node reads no manifests
-     * @param held the records that the node starts with
+     *
+     * @param manifestsRoot the parent of the manifest and registration directories, or empty if
+     *     this node reads no manifests
+     * @param storedRecords the records that the node starts with
      */
-    void restart(String fed, Collection<SignedRecord> held) throws IOException {
-        settings.setProperty("fed", fed);
+    void restart(String manifestsRoot, Collection<SignedRecord> storedRecords) throws IOException {
+        settings.setProperty("fed", manifestsRoot);
         Files.write(
-                home.resolve(CloudNodeMain.HELD),
-                held.stream().map(record -> record.bytes().hex()).toList());
+                home.resolve(CloudNodeMain.RECORDS_FILE),
+                storedRecords.stream().map(record -> record.bytes().hex()).toList());
         process = fork();
     }
 
@@ -103,40 +100,42 @@ final class CloudNodeProcess implements AutoCloseable {
         builder.environment()
                 .put("KUBERNETES_SERVICE_PORT", settings.getProperty("kubernetes-port"));
         var started = builder.start();
-        Thread.ofVirtual().name("output of " + home.getFileName()).start(() -> listen(started, log));
+        Thread.ofVirtual()
+                .name("output of " + home.getFileName())
+                .start(() -> readOutput(started, log));
         return started;
     }
 
-    private void listen(Process speaker, Path log) {
-        try (var words = speaker.inputReader(StandardCharsets.UTF_8);
-                var others =
+    private void readOutput(Process source, Path log) {
+        try (var output = source.inputReader(StandardCharsets.UTF_8);
+                var logWriter =
                         Files.newBufferedWriter(
                                 log,
                                 java.nio.file.StandardOpenOption.CREATE,
                                 java.nio.file.StandardOpenOption.APPEND)) {
-            for (var word = words.readLine(); word != null; word = words.readLine()) {
-                if (word.startsWith(CloudNodeMain.RECORD)) {
-                    fabric.accept(record(word));
-                } else if (word.startsWith(CloudNodeMain.STATE)) {
-                    receive(speaker, word.split(" "));
+            for (var line = output.readLine(); line != null; line = output.readLine()) {
+                if (line.startsWith(CloudNodeMain.RECORD)) {
+                    recordListener.accept(record(line));
+                } else if (line.startsWith(CloudNodeMain.STATE)) {
+                    receive(source, line.split(" "));
                 } else {
-                    others.write(word + "\n");
-                    others.flush();
+                    logWriter.write(line + "\n");
+                    logWriter.flush();
                 }
             }
-        } catch (IOException | MalformedRecord torn) {
+        } catch (IOException | MalformedRecord truncated) {
             // The process was killed in the middle of a line.
         }
     }
 
-    private void receive(Process speaker, String[] state) {
-        if (speaker.equals(process)) {
+    private void receive(Process source, String[] state) {
+        if (source.equals(process)) {
             up = Integer.parseInt(state[1]);
-            hostsTheCluster = Boolean.parseBoolean(state[2]);
+            hostsFabricEntity = Boolean.parseBoolean(state[2]);
         }
     }
 
-    private static SignedRecord record(String word) throws MalformedRecord {
-        return SignedRecord.parse(Bytes.ofHex(word.substring(CloudNodeMain.RECORD.length())));
+    private static SignedRecord record(String line) throws MalformedRecord {
+        return SignedRecord.parse(Bytes.ofHex(line.substring(CloudNodeMain.RECORD.length())));
     }
 }

@@ -17,8 +17,8 @@ import io.selvedge.actors.node.NodeState;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
+import io.selvedge.node.report.InspectableReportSink;
 import io.selvedge.node.report.MemorySink;
-import io.selvedge.node.report.ReportLedger;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
@@ -33,9 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A report sink backed by in-memory entities that may crash after any event, and that randomly lose and duplicate their messages to each other.
+ * A report sink backed by in-memory entities that may crash after any event, and that randomly lose
+ * and duplicate their messages to each other.
  */
-final class CrashingEntities implements ReportLedger, ReportSink {
+final class CrashingEntities implements InspectableReportSink, ReportSink {
     private static final RecordSigner SIGNER = signer(RecordKeys.generate(new SecureRandom()));
     private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
 
@@ -43,7 +44,7 @@ final class CrashingEntities implements ReportLedger, ReportSink {
 
     CrashingEntities(long seed) {
         authority = new MemoryAuthority("beijing", SIGNER, new SplittableRandom(seed));
-        authority.suffer(FAULTS);
+        authority.injectFaults(FAULTS);
     }
 
     private static RecordSigner signer(RecordKeys keys) {
@@ -56,25 +57,27 @@ final class CrashingEntities implements ReportLedger, ReportSink {
     }
 
     @Override
-    public CompletionStage<Receipt> hand(Subject node, ReportMessage.FromNode message) {
+    public CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
                     case ReportMessage.Hello hello -> new NodeCommand.Open(hello, Instant.EPOCH);
                     case ReportMessage.Batch batch -> new NodeCommand.Take(batch, Instant.EPOCH);
                 };
-        var tell = new CommandEnvelope(node.toString(), command);
-        authority.send(tell);
+        var envelope = new CommandEnvelope(node.toString(), command);
+        authority.send(envelope);
         authority.settle();
         var entity = new NodeEntity(node, SIGNER);
-        var state = (NodeState) authority.state(tell.to());
+        var state = (NodeState) authority.state(envelope.to());
         return entity.decide(state, command).events().isEmpty()
                 ? CompletableFuture.completedFuture(entity.receipt(state, command))
-                : CompletableFuture.failedFuture(new IllegalStateException("the entity crashed before it persisted the report"));
+                : CompletableFuture.failedFuture(
+                        new IllegalStateException(
+                                "the entity crashed before it persisted the report"));
     }
 
     @Override
-    public List<MemorySink.Journal> journal() {
-        var journal = new ArrayList<MemorySink.Journal>();
+    public List<MemorySink.JournalEntry> journal() {
+        var journal = new ArrayList<MemorySink.JournalEntry>();
         for (var each : authority.history()) {
             if (each.event() instanceof NodeEvent event) {
                 JournaledReports.of(Subject.parse(each.entity().id()), event)
@@ -85,13 +88,14 @@ final class CrashingEntities implements ReportLedger, ReportSink {
     }
 
     /**
-     * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in order.
+     * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in
+     * order.
      */
     void checkTunnel(Subject node, Subject peer) {
-        authority.suffer(Faults.NONE);
+        authority.injectFaults(Faults.NONE);
         authority.settle();
         var journals = authority.journals();
-        var said =
+        var reportIds =
                 journals
                         .getOrDefault(new EntityId(EntityKind.NODE, node.toString()), List.of())
                         .stream()
@@ -103,6 +107,6 @@ final class CrashingEntities implements ReportLedger, ReportSink {
         var tunnel = new EntityId(EntityKind.TUNNEL, TunnelId.of(node, peer).toString());
         assertThat(journals.getOrDefault(tunnel, List.of()))
                 .extracting(event -> ((TunnelEvent) event).account().report())
-                .containsExactlyElementsOf(said);
+                .containsExactlyElementsOf(reportIds);
     }
 }

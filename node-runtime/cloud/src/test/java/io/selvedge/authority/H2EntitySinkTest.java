@@ -5,9 +5,9 @@ package io.selvedge.authority;
 import io.selvedge.actors.persistence.JournalSettings;
 import java.nio.file.Path;
 
-class H2EntitySinkTest extends EntitySinkContract {
+class H2EntitySinkTest extends EntityReportSinkContract {
     @Override
-    JournalSettings settings(Path folder) {
-        return JournalSettings.parse("h2", "", folder);
+    JournalSettings settings(Path directory) {
+        return JournalSettings.parse("h2", "", directory);
     }
 }

@@ -28,12 +28,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that a node takes its identity only from a grant signed by an authority that its root key trusts.
+ * Checks that a node takes its identity only from a grant signed by an authority that its root key
+ * trusts.
  */
 class IdentityTest {
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    @TempDir Path enrolment;
+    @TempDir Path enrollment;
     private final RecordKeys root = RecordKeys.generate(RANDOM);
     private final RecordKeys authority = RecordKeys.generate(RANDOM);
     private final RecordKeys node = RecordKeys.generate(RANDOM);
@@ -42,15 +43,15 @@ class IdentityTest {
                     .trust(1, List.of(new Authority(authority.recordKey(), everything())));
 
     @BeforeEach
-    void enrol() throws IOException {
-        Files.writeString(enrolment.resolve("root.pub"), root.recordKey().hex() + "\n");
-        AtomicFile.writeSecret(enrolment.resolve("record.key"), node.toPem());
-        RecordBundleFile.write(enrolment.resolve("records"), List.of(trust, grant(authority)));
+    void enroll() throws IOException {
+        Files.writeString(enrollment.resolve("root.pub"), root.recordKey().hex() + "\n");
+        AtomicFile.writeSecret(enrollment.resolve("record.key"), node.toPem());
+        RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(authority)));
     }
 
     @Test
-    void isWhoATrustedAuthorityGrants() throws IOException {
-        var identity = Identity.load(enrolment);
+    void loadsIdentityGrantedByTrustedAuthority() throws IOException {
+        var identity = Identity.load(enrollment);
 
         assertThat(identity.subject()).isEqualTo(SmallFabric.subject(1));
         assertThat(identity.root()).isEqualTo(root.recordKey());
@@ -59,38 +60,38 @@ class IdentityTest {
     }
 
     @Test
-    void isNobodyByTheWordOfAStranger() throws IOException {
-        RecordBundleFile.write(enrolment.resolve("records"), List.of(trust, grant(node)));
-        assertThatThrownBy(() -> Identity.load(enrolment))
+    void rejectsGrantSignedByUntrustedKey() throws IOException {
+        RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(node)));
+        assertThatThrownBy(() -> Identity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("enrol the node again");
     }
 
     @Test
-    void saysWhatToDoWithoutARoot() throws IOException {
-        Files.delete(enrolment.resolve("root.pub"));
-        assertThatThrownBy(() -> Identity.load(enrolment))
+    void suggestsEnrollingAgainWhenRootKeyIsMissing() throws IOException {
+        Files.delete(enrollment.resolve("root.pub"));
+        assertThatThrownBy(() -> Identity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("root.pub is missing; enrol the node again");
     }
 
     private SignedRecord grant(RecordKeys writer) {
         var subject = SmallFabric.subject(1);
-        var like = new SmallFabric("127.71.0.0/16", 1).identity(1, enrolment).grant();
+        var template = new SmallFabric("127.71.0.0/16", 1).identity(1, enrollment).grant();
         var grant =
                 new NodeGrant(
-                        like.name(),
-                        like.roles(),
-                        like.site(),
-                        like.zone(),
-                        like.region(),
-                        like.fabricAddress(),
-                        like.podCidrs(),
-                        like.publicAddresses(),
-                        like.communities(),
-                        like.backbone(),
+                        template.name(),
+                        template.roles(),
+                        template.site(),
+                        template.zone(),
+                        template.region(),
+                        template.fabricAddress(),
+                        template.podCidrs(),
+                        template.publicAddresses(),
+                        template.communities(),
+                        template.backbone(),
                         node.recordKey(),
-                        like.ikeKey());
+                        template.ikeKey());
         return signer(writer).sign(subject, new Scope.OfNode(subject), new Version(1, 1), grant);
     }
 

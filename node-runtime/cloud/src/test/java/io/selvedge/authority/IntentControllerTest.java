@@ -5,19 +5,19 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntities;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.Enrolment.Result.Enrolled;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.Enrollment.Result.Enrolled;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.authority.files.RegistrationsFolder;
-import io.selvedge.intent.Declared;
+import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.FolderIntent;
+import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntent;
 import io.selvedge.intent.manifest.IntentHash;
@@ -40,54 +40,58 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests a running {@link IntentController} on the demo's manifests, starting from the state after enrollment.
+ * Tests a running {@link IntentController} on the demo's manifests, starting from the state after
+ * enrollment.
  */
 class IntentControllerTest {
     @TempDir private Path temp;
 
     @Test
-    void aRunningAuthorityGoesOnFromTheEnrolment() throws Exception {
-        var folders = Folders.ofTheDemo(temp);
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(folders), new TreeSet<>());
+    void publishesOnlyChangesMadeAfterEnrollment() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled =
+                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
-        var told = new AtomicReference<>(IntentController.Told.NOTHING);
-        feed(
-                folders,
+        var status = new AtomicReference<>(IntentController.Progress.NONE);
+        withController(
+                directories,
                 enrolled,
-                told::set,
-                look -> {
-                    await().during(Duration.ofSeconds(3)).until(() -> news(look, before).isEmpty());
-                    var first = told.get().wanted();
-                    assertThat(first).isEqualTo(wanted(folders));
+                status::set,
+                reconciler -> {
+                    await().during(Duration.ofSeconds(3))
+                            .until(() -> newRecords(reconciler, before).isEmpty());
+                    var first = status.get().manifestHash();
+                    assertThat(first).isEqualTo(desiredHash(directories));
 
-                    var communities = folders.intent().resolve("communities.yaml");
+                    var communities = directories.intent().resolve("communities.yaml");
                     String text = Files.readString(communities);
                     Files.writeString(communities, text.replace(", beijing.edge4]\n---", "]\n---"));
                     await().atMost(Duration.ofSeconds(20))
-                            .until(() -> news(look, before).size() == 4);
-                    assertThat(news(look, before))
+                            .until(() -> newRecords(reconciler, before).size() == 4);
+                    assertThat(newRecords(reconciler, before))
                             .extracting(record -> record.header().type().toString())
                             .containsExactlyInAnyOrder(
                                     "NodeGrant", "Community", "Roster", "Roster");
-                    assertThat(wanted(folders)).isNotEqualTo(first);
-                    await().atMost(Duration.ofSeconds(20))
-                            .until(() -> wanted(folders).equals(told.get().wanted()));
-                    assertThat(told.get().coming()).isEqualTo(told.get().wanted());
-
-                    var intent = Files.move(folders.intent(), temp.resolve("away"));
-                    await().during(Duration.ofMillis(1500))
-                            .until(() -> news(look, before).size() == 4);
-                    Files.move(intent, folders.intent());
-
-                    Files.delete(folders.intent().resolve("communities.yaml"));
-                    await().atMost(Duration.ofSeconds(20))
-                            .until(() -> news(look, before).size() > 4);
-
-                    var registrations = new RegistrationsFolder(folders.registrations());
-                    registrations.put("edge1", registrations.of("edge1").withoutTrust());
+                    assertThat(desiredHash(directories)).isNotEqualTo(first);
                     await().atMost(Duration.ofSeconds(20))
                             .until(() ->
-                                    news(look, before).stream()
+                                    desiredHash(directories).equals(status.get().manifestHash()));
+                    assertThat(status.get().pendingId()).isEqualTo(status.get().manifestHash());
+
+                    var intent = Files.move(directories.intent(), temp.resolve("away"));
+                    await().during(Duration.ofMillis(1500))
+                            .until(() -> newRecords(reconciler, before).size() == 4);
+                    Files.move(intent, directories.intent());
+
+                    Files.delete(directories.intent().resolve("communities.yaml"));
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> newRecords(reconciler, before).size() > 4);
+
+                    var registrations = new RegistrationStore(directories.registrations());
+                    registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() ->
+                                    newRecords(reconciler, before).stream()
                                             .anyMatch(IntentControllerTest::isRevocation));
                 });
     }
@@ -98,23 +102,24 @@ class IntentControllerTest {
         "10.96.0.0/16, 100.64.0.0/10",
         "spec:, 'spec:\n  fabricCIDR: 172.30.0.0/16'"
     })
-    void aFabricThatCannotBeThisOneHoldsNoRevocationUp(String good, String bad) throws Exception {
-        var folders = Folders.ofTheDemo(temp);
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(folders), new TreeSet<>());
-        var fabric = folders.intent().resolve("fabric.yaml");
+    void publishesRevocationWhenFabricChangeIsRejected(String good, String bad) throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled =
+                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
+        var fabric = directories.intent().resolve("fabric.yaml");
         Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
-        var registrations = new RegistrationsFolder(folders.registrations());
-        registrations.put("edge1", registrations.of("edge1").withoutTrust());
+        var registrations = new RegistrationStore(directories.registrations());
+        registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
         var problems = new AtomicReference<List<String>>(List.of());
 
-        feed(
-                folders,
+        withController(
+                directories,
                 enrolled,
-                told -> problems.set(told.problems()),
-                look -> {
+                status -> problems.set(status.problems()),
+                reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
                             .until(() ->
-                                    news(look, Set.of()).stream()
+                                    newRecords(reconciler, Set.of()).stream()
                                             .anyMatch(IntentControllerTest::isRevocation));
                     assertThat(problems.get())
                             .anyMatch(problem -> problem.startsWith("fabric.yaml:"));
@@ -122,24 +127,25 @@ class IntentControllerTest {
     }
 
     @Test
-    void whatIsWrongIsToldWhileTheRestCounts() throws Exception {
-        var folders = Folders.ofTheDemo(temp);
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(folders), new TreeSet<>());
+    void reportsInvalidObjectAndAppliesTheRest() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled =
+                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
-        var communities = folders.intent().resolve("communities.yaml");
+        var communities = directories.intent().resolve("communities.yaml");
         var text = Files.readString(communities);
         Files.writeString(
                 communities,
                 text.replace("[beijing.edge3", "[edge3")
                         .replace(", beijing.edge4]\n---", "]\n---"));
         var problems = new AtomicReference<List<String>>(List.of());
-        feed(
-                folders,
+        withController(
+                directories,
                 enrolled,
-                told -> problems.set(told.problems()),
-                look -> {
+                status -> problems.set(status.problems()),
+                reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
-                            .until(() -> news(look, before).size() == 4);
+                            .until(() -> newRecords(reconciler, before).size() == 4);
                     assertThat(problems.get())
                             .singleElement()
                             .asString()
@@ -152,80 +158,81 @@ class IntentControllerTest {
     }
 
     @Test
-    void whatWasWantedBeforeARestartIsWantedWhileNobodySaysMore() throws Exception {
-        var folders = Folders.ofTheDemo(temp);
-        var enrolled = (Enrolled) Enrolment.run(folders, journal(folders), new TreeSet<>());
+    void keepsDesiredStateAfterRestartWhenManifestsAreMissing() throws Exception {
+        var directories = AuthorityFixtures.demoDirectories(temp);
+        var enrolled =
+                (Enrolled) Enrollment.run(directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
-        var wanted = wanted(folders);
-        Files.move(folders.intent(), temp.resolve("away"));
-        var registrations = new RegistrationsFolder(folders.registrations());
-        registrations.put("edge1", registrations.of("edge1").withoutTrust());
-        var told = new AtomicReference<>(IntentController.Told.NOTHING);
-        feed(
-                folders,
+        var hashBeforeRestart = desiredHash(directories);
+        Files.move(directories.intent(), temp.resolve("away"));
+        var registrations = new RegistrationStore(directories.registrations());
+        registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
+        var status = new AtomicReference<>(IntentController.Progress.NONE);
+        withController(
+                directories,
                 enrolled,
-                told::set,
-                look -> {
+                status::set,
+                reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
-                            .until(() -> wanted.equals(told.get().wanted()));
-                    assertThat(told.get().problems())
+                            .until(() -> hashBeforeRestart.equals(status.get().manifestHash()));
+                    assertThat(status.get().problems())
                             .singleElement()
                             .asString()
                             .endsWith("what was wanted before stays");
-                    assertThat(news(look, before)).anyMatch(IntentControllerTest::isRevocation);
+                    assertThat(newRecords(reconciler, before))
+                            .anyMatch(IntentControllerTest::isRevocation);
                 });
     }
 
-    private static JournalSettings journal(AuthorityFolders folders) throws Exception {
-        return JournalSettings.parse("h2", "", folders.state());
+    private static JournalSettings journal(AuthorityDirectories directories) throws Exception {
+        return JournalSettings.parse("h2", "", directories.state());
     }
 
-    private interface Trial {
-        void with(IntentReconciler look) throws Exception;
+    private interface TestBody {
+        void run(IntentReconciler reconciler) throws Exception;
     }
 
-    /**
-     * Runs the test body while a controller applies the manifests to entities in this process.
-     */
-    private static void feed(
-            AuthorityFolders folders,
+    /** Runs the test body while a controller applies the manifests to entities in this process. */
+    private static void withController(
+            AuthorityDirectories directories,
             Enrolled enrolled,
-            Consumer<IntentController.Told> listener,
-            Trial trial)
+            Consumer<IntentController.Progress> listener,
+            TestBody body)
             throws Exception {
-        var cores = new EntityCores("beijing", RecordKeyFile.read(folders.key()));
-        var claim = new JournalModeCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
-        try (var journal = Journal.open(journal(folders), claim);
+        var cores = new EntityFactory("beijing", RecordKeyFile.read(directories.key()));
+        var modeCheck = new JournalModeCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
+        try (var journal = Journal.open(journal(directories), modeCheck);
                 var entities = new LocalEntities(journal, cores);
                 var _ =
                         IntentController.start(
-                                folders,
+                                directories,
                                 cores,
                                 entities,
                                 _ -> CompletableFuture.completedFuture(enrolled.published()),
                                 null,
-                                ObjectListener.NOBODY,
+                                ObjectListener.NONE,
                                 listener)) {
-            trial.with(new IntentReconciler(entities, "beijing", new Random(1)));
+            body.run(new IntentReconciler(entities, "beijing", new Random(1)));
         }
     }
 
     /**
      * Computes the hash of the desired state as another process that reads the same files would.
      */
-    private static String wanted(AuthorityFolders folders) {
-        var declared = (Declared.Whole) new FolderIntent(folders.intent()).declared();
-        var standing = new EffectiveIntent(folders.lastGood(), _ -> List.of());
-        return IntentHash.of(((IntentResult.Loaded) standing.look("", declared)).good());
+    private static String desiredHash(AuthorityDirectories directories) {
+        var declared =
+                (DeclaredObjects.Snapshot) new ManifestDirectory(directories.intent()).declared();
+        var effective = new EffectiveIntent(directories.lastGood(), _ -> List.of());
+        return IntentHash.of(((IntentResult.Loaded) effective.preview("", declared)).good());
     }
 
     private static boolean isRevocation(SignedRecord record) {
         return record.header().type().equals(RecordType.REVOCATION);
     }
 
-    private static Set<SignedRecord> news(IntentReconciler look, Set<SignedRecord> before)
-            throws Exception {
-        var now = new HashSet<>(look.published());
+    private static Set<SignedRecord> newRecords(
+            IntentReconciler reconciler, Set<SignedRecord> before) throws Exception {
+        var now = new HashSet<>(reconciler.published());
         now.removeAll(before);
         return now;
     }

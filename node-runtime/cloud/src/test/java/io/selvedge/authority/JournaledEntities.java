@@ -5,18 +5,18 @@ package io.selvedge.authority;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
-import io.selvedge.actors.authority.EntityCores;
+import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.LocalEntities;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.serialization.JournalModule;
+import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Subject;
+import io.selvedge.node.report.InspectableReportSink;
 import io.selvedge.node.report.MemorySink;
-import io.selvedge.node.report.ReportLedger;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeys;
 import io.selvedge.replication.record.RecordSigner;
@@ -34,11 +34,11 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A report sink backed by real entities and a database journal, both of which a test can restart.
  */
-final class JournaledEntities implements ReportLedger, AutoCloseable {
+final class JournaledEntities implements InspectableReportSink, AutoCloseable {
     private static final RecordKeys KEYS = RecordKeys.generate(new SecureRandom());
     private static final ObjectMapper JSON =
             JsonMapper.builder()
-                    .addModule(new JournalModule())
+                    .addModule(new JournalJacksonModule())
                     .addModule(new JavaTimeModule())
                     .build();
 
@@ -58,13 +58,12 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
                         settings,
                         new JournalModeCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
         var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
-        var entities = new LocalEntities(journal, new EntityCores("beijing", signer));
-        return new Running(journal, entities, new EntitySink(entities, InstantSource.system()));
+        var entities = new LocalEntities(journal, new EntityFactory("beijing", signer));
+        return new Running(
+                journal, entities, new EntityReportSink(entities, InstantSource.system()));
     }
 
-    /**
-     * Stops all actors, even in the middle of a command, and restarts them from the journal.
-     */
+    /** Stops all actors, even in the middle of a command, and restarts them from the journal. */
     void restart() throws JournalException {
         close();
         running = start();
@@ -74,16 +73,16 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
     public ReportSink sink() {
         return (node, message) -> {
             try {
-                return running.sink().hand(node, message);
-            } catch (RuntimeException ended) {
-                return CompletableFuture.failedFuture(ended);
+                return running.sink().submit(node, message);
+            } catch (RuntimeException stopped) {
+                return CompletableFuture.failedFuture(stopped);
             }
         };
     }
 
     @Override
-    public List<MemorySink.Journal> journal() {
-        var journal = new ArrayList<MemorySink.Journal>();
+    public List<MemorySink.JournalEntry> journal() {
+        var journal = new ArrayList<MemorySink.JournalEntry>();
         for (var row : rows("Node|%")) {
             var node = Subject.parse(row.entity().substring("Node|".length()));
             JournaledReports.of(node, read(row, NodeEvent.class)).ifPresent(journal::add);
@@ -91,9 +90,7 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
         return journal;
     }
 
-    /**
-     * Returns the journaled events of all Tunnel entities, oldest first.
-     */
+    /** Returns the journaled events of all Tunnel entities, oldest first. */
     List<TunnelEvent> tunnels() {
         return rows("Tunnel|%").stream().map(row -> read(row, TunnelEvent.class)).toList();
     }

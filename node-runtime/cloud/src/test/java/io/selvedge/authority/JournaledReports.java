@@ -8,23 +8,21 @@ import io.selvedge.node.report.MemorySink;
 import io.selvedge.report.Inbox;
 import java.util.Optional;
 
-/**
- * Converts the events of a Node entity to {@link MemorySink} journal entries.
- */
+/** Converts the events of a Node entity to {@link MemorySink} journal entries. */
 final class JournaledReports {
     private JournaledReports() {}
 
-    /**
-     * Returns the journal entry for the event, or empty if the event is not about reports.
-     */
-    static Optional<MemorySink.Journal> of(Subject node, NodeEvent event) {
+    /** Returns the journal entry for the event, or empty if the event is not about reports. */
+    static Optional<MemorySink.JournalEntry> of(Subject node, NodeEvent event) {
         return switch (event) {
             case NodeEvent.Reported(var id, var what, _) ->
                     Optional.of(new MemorySink.Entry(node, id.epoch(), id.number(), what));
             case NodeEvent.Missed(var first, var last, _, _, _) ->
                     Optional.of(
                             new MemorySink.Missed(
-                                    node, first.epoch(), new Inbox.Missing(first.number(), last)));
+                                    node,
+                                    first.epoch(),
+                                    new Inbox.MissingRange(first.number(), last)));
             default -> Optional.empty();
         };
     }

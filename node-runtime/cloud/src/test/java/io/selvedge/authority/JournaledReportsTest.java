@@ -16,8 +16,8 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.report.MemorySink;
 import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportingNodes;
-import io.selvedge.node.report.ReportingNodes.Life;
-import io.selvedge.node.report.UnrulyNetwork;
+import io.selvedge.node.report.ReportingNodes.RunningReporter;
+import io.selvedge.node.report.UnreliableNetwork;
 import io.selvedge.node.testing.SmallFabric;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,47 +28,50 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the reports of two edges are journaled exactly once and in order. The network loses, duplicates and reorders messages, and the edges, the gateway and the entities restart.
+ * Checks that the reports of two edges are journaled exactly once and in order. The network loses,
+ * duplicates and reorders messages, and the edges, the gateway and the entities restart.
  */
 class JournaledReportsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int ROUND = 60;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int REPORTS_PER_ROUND = 60;
     private static final int ROUNDS = 6;
     private static final int EDGES = 2;
     private static final Subject PEER = SmallFabric.subject(9);
 
     private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", EDGES);
-    private final ReportingNodes nodes = new ReportingNodes(fabric, new UnrulyNetwork(1));
+    private final ReportingNodes nodes = new ReportingNodes(fabric, new UnreliableNetwork(1));
     private final List<MemoryDisk> disks =
             List.of(new MemoryDisk(), new MemoryDisk(), new MemoryDisk());
-    private final Life[] lives = new Life[EDGES + 1];
-    @TempDir private Path folder;
+    private final RunningReporter[] runningNodes = new RunningReporter[EDGES + 1];
+    @TempDir private Path directory;
 
     @Test
-    void whatEdgesReportIsJournaledOnceWhateverEnds() throws Exception {
+    void journalsEachReportOnceAcrossRestarts() throws Exception {
         try (nodes;
-                var entities = new JournaledEntities(JournalSettings.parse("h2", "", folder))) {
+                var entities = new JournaledEntities(JournalSettings.parse("h2", "", directory))) {
             for (int node = 0; node <= EDGES; node++) {
-                begin(node, entities, new ReportQueue(1_000));
+                startNode(node, entities, new ReportQueue(1_000));
             }
             for (int round = 0; round < ROUNDS; round++) {
-                var reports = reports(round * ROUND, ROUND);
+                var reports = reports(round * REPORTS_PER_ROUND, REPORTS_PER_ROUND);
                 for (int edge = 1; edge <= EDGES; edge++) {
-                    life(edge).report(reports);
+                    runningNode(edge).report(reports);
                 }
-                int some = round * EDGES * ROUND + ROUND / 2; // only part of the round has arrived
-                await().atMost(PATIENCE).until(() -> made(entities) >= some);
+                int threshold =
+                        round * EDGES * REPORTS_PER_ROUND
+                                + REPORTS_PER_ROUND / 2; // only part of the round has arrived
+                await().atMost(TIMEOUT).until(() -> countGenerated(entities) >= threshold);
                 switch (round % 3) {
                     case 0 -> entities.restart();
-                    case 1 -> again(0, entities);
-                    default -> again(1 + round % EDGES, entities);
+                    case 1 -> restartNode(0, entities);
+                    default -> restartNode(1 + round % EDGES, entities);
                 }
             }
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
-                            made(entities) == EDGES * ROUNDS * ROUND
+                            countGenerated(entities) == EDGES * ROUNDS * REPORTS_PER_ROUND
                                     && IntStream.rangeClosed(1, EDGES)
-                                            .allMatch(each -> life(each).isEmpty()));
+                                            .allMatch(each -> runningNode(each).isEmpty()));
             for (int edge = 1; edge <= EDGES; edge++) {
                 check(entities, SmallFabric.subject(edge));
             }
@@ -76,15 +79,15 @@ class JournaledReportsTest {
     }
 
     private static void check(JournaledEntities entities, Subject edge) {
-        var all = reports(0, ROUNDS * ROUND);
+        var all = reports(0, ROUNDS * REPORTS_PER_ROUND);
         assertThat(journaled(entities, edge))
-                .filteredOn(JournaledReportsTest::isMade)
+                .filteredOn(JournaledReportsTest::isGenerated)
                 .containsExactlyElementsOf(all);
         assertThat(journaled(entities, edge)).noneMatch(Report.Gap.class::isInstance);
         assertThat(entities.tunnels())
                 .extracting(TunnelEvent::account)
-                .filteredOn(account -> account.reporter().equals(edge))
-                .extracting(account -> account.cause())
+                .filteredOn(tunnelReport -> tunnelReport.reporter().equals(edge))
+                .extracting(tunnelReport -> tunnelReport.cause())
                 .containsExactlyElementsOf(
                         all.stream()
                                 .filter(Report.Tunnel.class::isInstance)
@@ -92,28 +95,28 @@ class JournaledReportsTest {
                                 .toList());
     }
 
-    private void begin(int node, JournaledEntities entities, ReportQueue intake) {
+    private void startNode(int node, JournaledEntities entities, ReportQueue queue) {
         var sink = node == 0 ? entities.sink() : null;
-        lives[node] = nodes.live(node, disks.get(node), fabric.signer(node), sink, intake);
+        runningNodes[node] = nodes.start(node, disks.get(node), fabric.signer(node), sink, queue);
     }
 
-    private void again(int node, JournaledEntities entities) {
-        nodes.end(life(node));
-        begin(node, entities, life(node).intake());
+    private void restartNode(int node, JournaledEntities entities) {
+        nodes.stop(runningNode(node));
+        startNode(node, entities, runningNode(node).queue());
     }
 
-    private Life life(int node) {
-        return Objects.requireNonNull(lives[node]);
+    private RunningReporter runningNode(int node) {
+        return Objects.requireNonNull(runningNodes[node]);
     }
 
     /**
      * Counts the journaled reports that this test generated, ignoring the nodes' own start reports.
      */
-    private static long made(JournaledEntities entities) {
+    private static long countGenerated(JournaledEntities entities) {
         return IntStream.rangeClosed(1, EDGES)
                 .mapToLong(edge ->
                         journaled(entities, SmallFabric.subject(edge)).stream()
-                                .filter(JournaledReportsTest::isMade)
+                                .filter(JournaledReportsTest::isGenerated)
                                 .count())
                 .sum();
     }
@@ -125,7 +128,7 @@ class JournaledReportsTest {
                 .toList();
     }
 
-    private static boolean isMade(Report report) {
+    private static boolean isGenerated(Report report) {
         return switch (report) {
             case Report.Tunnel _ -> true;
             case Report.Started(var cause) -> cause.rule().startsWith("no ");
@@ -133,11 +136,9 @@ class JournaledReportsTest {
         };
     }
 
-    /**
-     * Generates numbered reports, alternating between start reports and tunnel reports.
-     */
-    private static List<Report> reports(int from, int many) {
-        return IntStream.range(from, from + many)
+    /** Generates numbered reports, alternating between start reports and tunnel reports. */
+    private static List<Report> reports(int from, int count) {
+        return IntStream.range(from, from + count)
                 .<Report>mapToObj(number -> {
                     var cause = Cause.of("no " + number);
                     return number % 2 == 0

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class LocalRoutesTest {
     @Test
-    void readsTheKernelsTable() {
+    void parsesKernelRouteTable() {
         String table =
                 """
                 Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT
@@ -27,7 +27,7 @@ class LocalRoutesTest {
     }
 
     @Test
-    void knowsTheLoopback() throws IOException {
+    void includesLoopbackAddress() throws IOException {
         assertThat(LocalRoutes.read()).contains(Cidr.parse("127.0.0.1/32"));
     }
 }

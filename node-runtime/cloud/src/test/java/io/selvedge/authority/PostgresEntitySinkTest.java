@@ -3,7 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.postgres.PostgresServer;
+import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
-class PostgresEntitySinkTest extends EntitySinkContract {
-    @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
+class PostgresEntitySinkTest extends EntityReportSinkContract {
+    @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Override
-    JournalSettings settings(Path folder) throws IOException {
+    JournalSettings settings(Path directory) throws IOException {
         var database = POSTGRES.newDatabase();
-        var password = Files.writeString(folder.resolve("password"), database.password() + "\n");
+        var password = Files.writeString(directory.resolve("password"), database.password() + "\n");
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-------"));
-        return JournalSettings.parse(database.url(), password.toString(), folder);
+        return JournalSettings.parse(database.url(), password.toString(), directory);
     }
 }

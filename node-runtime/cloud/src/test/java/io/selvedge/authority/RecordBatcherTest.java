@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class RecordBatcherTest {
     @Test
-    void whatComesMeanwhileIsToldTogetherAndInItsOrder() {
+    void batchesRecordsInOrderWhileListenerIsBusy() {
         var keys = RecordKeys.generate(new SecureRandom());
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
@@ -34,20 +34,20 @@ class RecordBatcherTest {
                                         new Version(0, i),
                                         endpoint))
                         .toList();
-        var told = new CopyOnWriteArrayList<List<SignedRecord>>();
-        var free = new CompletableFuture<Boolean>();
-        var gathered = new RecordBatcher();
-        gathered.tell(some -> {
-            told.add(some);
-            free.join();
+        var batches = new CopyOnWriteArrayList<List<SignedRecord>>();
+        var unblock = new CompletableFuture<Boolean>();
+        var batcher = new RecordBatcher();
+        batcher.addListener(batch -> {
+            batches.add(batch);
+            unblock.join();
         });
 
-        gathered.add(records.subList(0, 1));
-        await().until(() -> told.size() == 1);
-        records.stream().skip(1).map(List::of).forEach(gathered::add);
-        free.complete(true);
+        batcher.add(records.subList(0, 1));
+        await().until(() -> batches.size() == 1);
+        records.stream().skip(1).map(List::of).forEach(batcher::add);
+        unblock.complete(true);
 
-        await().until(() -> told.size() == 2);
-        assertThat(told.getLast()).isEqualTo(records.subList(1, 4));
+        await().until(() -> batches.size() == 2);
+        assertThat(batches.getLast()).isEqualTo(records.subList(1, 4));
     }
 }

@@ -11,18 +11,20 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Prints the addresses of running pods as cluster bootstrap discovers them. It runs in a separate process because Akka reads the API server's address from the environment.
+ * Prints the addresses of running pods as cluster bootstrap discovers them. It runs in a separate
+ * process because Akka reads the API server's address from the environment.
  */
 public final class RunningPodsMain {
     private RunningPodsMain() {}
 
     /**
-     * Prints the current addresses once for each byte read from standard input. The arguments are the service account directory and the pod selector.
+     * Prints the current addresses once for each byte read from standard input. The arguments are
+     * the service account directory and the pod selector.
      */
     public static void main(String[] arguments) throws IOException {
         var peers = new CloudPeers(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
         var settings =
-                RunningPods.settings(peers.account())
+                RunningPods.settings(peers.serviceAccount())
                         .withFallback(
                                 ConfigFactory.parseResources(Bootstrap.class, "bootstrap.conf"))
                         .withFallback(

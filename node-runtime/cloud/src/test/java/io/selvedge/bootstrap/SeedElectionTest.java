@@ -22,30 +22,30 @@ class SeedElectionTest {
             delimiter = '|',
             textBlock =
                     """
-                        all respond: the first node forms at once       | 1 | ''  | 123 | 0 | true
-                        all respond: other nodes never form             | 2 | ''  | 123 | 9 | false
-                        waits for a missing node                        | 2 | ''  | 23  | 2 | false
-                        stops waiting after the timeout                 | 2 | ''  | 23  | 3 | true
-                        does not wait for a node whose pod is down      | 2 | 23  | 23  | 0 | true
-                        ignores a pod list that lacks the own pod       | 2 | 3   | 23  | 0 | false
-                        a minority never forms, regardless of the pods  | 2 | 2   | 2   | 9 | false
-                        the first node may form without a majority      | 1 | 123 | 1   | 3 | true
-                        """)
-    void whoseTurnItIs(
+                    all respond: the first node forms at once       | 1 | ''  | 123 | 0 | true
+                    all respond: other nodes never form             | 2 | ''  | 123 | 9 | false
+                    waits for a missing node                        | 2 | ''  | 23  | 2 | false
+                    stops waiting after the timeout                 | 2 | ''  | 23  | 3 | true
+                    does not wait for a node whose pod is down      | 2 | 23  | 23  | 0 | true
+                    ignores a pod list that lacks the own pod       | 2 | 3   | 23  | 0 | false
+                    a minority never forms, regardless of the pods  | 2 | 2   | 2   | 9 | false
+                    the first node may form without a majority      | 1 | 123 | 1   | 3 | true
+                    """)
+    void decidesWhichNodeFormsTheCluster(
             String rule,
             String self,
             String running,
             String answering,
             int seconds,
             boolean forms) {
-        var call =
+        var election =
                 new SeedElection(
                         nodes(self).first(), nodes("123"), nodes(running), nodes(answering));
-        assertThat(call.isOwnTurn(Duration.ofSeconds(seconds))).as(rule).isEqualTo(forms);
+        assertThat(election.isElected(Duration.ofSeconds(seconds))).as(rule).isEqualTo(forms);
     }
 
     @Test
-    void podsAreKnownByTheirMachines() {
+    void mapsPodsToNodesByHostAddress() {
         var recorded =
                 Map.of(
                         nodes("1").first(),
@@ -53,7 +53,7 @@ class SeedElectionTest {
                         nodes("2").first(),
                         List.copyOf(nodes("8")));
         var peers = new CloudPeers(() -> recorded, List.copyOf(nodes("3")), Path.of(""), "");
-        assertThat(peers.on(nodes("79"))).isEqualTo(nodes("1"));
+        assertThat(peers.onHosts(nodes("79"))).isEqualTo(nodes("1"));
         assertThat(peers.all()).isEqualTo(nodes("123"));
     }
 

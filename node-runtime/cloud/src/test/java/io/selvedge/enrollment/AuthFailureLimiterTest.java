@@ -14,18 +14,18 @@ class AuthFailureLimiterTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
     private static final InetAddress FROM = InetAddress.getLoopbackAddress();
 
-    private final AuthFailureLimiter guesses = new AuthFailureLimiter();
+    private final AuthFailureLimiter limiter = new AuthFailureLimiter();
 
     @Test
-    void nobodyWaitsForHoursBecauseTheClockWasSetBack() {
+    void resetsLimitWhenClockIsSetBack() {
         for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
-            guesses.add(FROM, NOON);
+            limiter.recordFailure(FROM, NOON);
         }
-        assertThat(guesses.areTooMany(FROM, NOON.plusSeconds(59))).isTrue();
+        assertThat(limiter.isBlocked(FROM, NOON.plusSeconds(59))).isTrue();
 
         var before = NOON.minus(Duration.ofHours(7));
-        assertThat(guesses.areTooMany(FROM, before)).isFalse();
-        guesses.add(FROM, before);
-        assertThat(guesses.areTooMany(FROM, before)).as("the failure count has restarted").isFalse();
+        assertThat(limiter.isBlocked(FROM, before)).isFalse();
+        limiter.recordFailure(FROM, before);
+        assertThat(limiter.isBlocked(FROM, before)).as("the failure count has restarted").isFalse();
     }
 }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.FolderIntent;
-import io.selvedge.intent.manifest.IntentTexts;
-import io.selvedge.join.JoinRefused;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.manifest.SampleManifests;
+import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Bytes;
 import io.selvedge.pki.RecordKeys;
@@ -22,20 +22,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TokenAdmissionTest {
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
-    void aNameIsNotEnough() throws IOException {
-        Files.writeString(folder.resolve("all.yaml"), IntentTexts.fabricOf(1));
-        var intent = ((IntentResult.Loaded) new FolderIntent(folder).read()).intent();
+    void rejectsTokenWithMatchingNodeNameButOtherUid() throws IOException {
+        Files.writeString(directory.resolve("all.yaml"), SampleManifests.fabricOf(1));
+        var intent = ((IntentResult.Loaded) new ManifestDirectory(directory).read()).intent();
         var admission =
                 new TokenAdmission(
                         uid -> new BoundToken("id", Instant.EPOCH, "node1", uid),
                         _ -> "present",
                         () -> intent);
-        assertThat(admission.of(request("present")).node()).isEqualTo("node1");
-        assertThatThrownBy(() -> admission.of(request("previous")))
-                .isInstanceOf(JoinRefused.class)
+        assertThat(admission.verify(request("present")).node()).isEqualTo("node1");
+        assertThatThrownBy(() -> admission.verify(request("previous")))
+                .isInstanceOf(JoinRejectedException.class)
                 .hasMessageContaining("made anew needs a new token");
     }
 

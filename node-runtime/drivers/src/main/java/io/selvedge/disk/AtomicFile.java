@@ -15,71 +15,80 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Replaces files atomically, so that a reader sees either the complete old content or the complete new content, even after a crash.
+ * Replaces files atomically, so that a reader sees either the complete old content or the complete
+ * new content, even after a crash.
  */
 public final class AtomicFile {
     private AtomicFile() {}
 
     /**
-     * Atomically writes UTF-8 text to a file, creating missing parent directories. The text is first written to the hidden file {@code .NAME.tmp}, which is then renamed.
+     * Atomically writes UTF-8 text to a file, creating missing parent directories. The text is
+     * first written to the hidden file {@code .NAME.tmp}, which is then renamed.
      */
     public static void write(Path file, String text) throws IOException {
         write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * Atomically writes bytes to a file, creating missing parent directories.
-     */
+    /** Atomically writes bytes to a file, creating missing parent directories. */
     public static void write(Path file, byte[] content) throws IOException {
         write(file, content, AtomicFile::create);
     }
 
     /**
-     * Atomically writes UTF-8 text to a file that only its owner can read, even while it is being written.
+     * Atomically writes UTF-8 text to a file that only its owner can read, even while it is being
+     * written.
      */
     public static void writeSecret(Path file, String text) throws IOException {
         writeSecret(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Atomically writes bytes to a file that only its owner can read, even while it is being written.
+     * Atomically writes bytes to a file that only its owner can read, even while it is being
+     * written.
      */
     public static void writeSecret(Path file, byte[] content) throws IOException {
         write(file, content, SecretFile::create);
     }
 
-    private interface Creation {
-        FileChannel of(Path file) throws IOException;
+    private interface ChannelFactory {
+        FileChannel open(Path file) throws IOException;
     }
 
-    private static void write(Path file, byte[] content, Creation creation) throws IOException {
-        var folder = folder(file);
-        Files.createDirectories(folder);
-        fill(temporary(file), content, creation);
-        rename(temporary(file), file);
-        sync(folder);
+    private static void write(Path file, byte[] content, ChannelFactory channelFactory)
+            throws IOException {
+        var directory = directory(file);
+        Files.createDirectories(directory);
+        writeAndSync(tempFile(file), content, channelFactory);
+        rename(tempFile(file), file);
+        sync(directory);
     }
 
     /**
-     * Writes a group of related files into one directory. All files are fully written and synced before the first is renamed into place, which keeps the window with mixed old and new files short.
+     * Writes a group of related files into one directory. All files are fully written and synced
+     * before the first is renamed into place, which keeps the window with mixed old and new files
+     * short.
      */
-    public static void writeAll(Path folder, Map<String, byte[]> files) throws IOException {
-        Files.createDirectories(folder);
+    public static void writeAll(Path directory, Map<String, byte[]> files) throws IOException {
+        Files.createDirectories(directory);
         for (var file : files.entrySet()) {
-            fill(temporary(folder.resolve(file.getKey())), file.getValue(), AtomicFile::create);
+            writeAndSync(
+                    tempFile(directory.resolve(file.getKey())),
+                    file.getValue(),
+                    AtomicFile::create);
         }
         for (var name : files.keySet()) {
-            rename(temporary(folder.resolve(name)), folder.resolve(name));
+            rename(tempFile(directory.resolve(name)), directory.resolve(name));
         }
-        sync(folder);
+        sync(directory);
     }
 
-    private static Path temporary(Path file) {
+    private static Path tempFile(Path file) {
         return file.resolveSibling("." + file.getFileName() + ".tmp");
     }
 
-    private static void fill(Path file, byte[] content, Creation creation) throws IOException {
-        try (var channel = creation.of(file)) {
+    private static void writeAndSync(Path file, byte[] content, ChannelFactory channelFactory)
+            throws IOException {
+        try (var channel = channelFactory.open(file)) {
             var bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
@@ -94,30 +103,31 @@ public final class AtomicFile {
     }
 
     /**
-     * Deletes a file and syncs its directory, so that the deletion survives a crash. Does nothing if the file does not exist.
+     * Deletes a file and syncs its directory, so that the deletion survives a crash. Does nothing
+     * if the file does not exist.
      */
     public static void delete(Path file) throws IOException {
         if (Files.deleteIfExists(file)) {
-            sync(folder(file));
+            sync(directory(file));
         }
     }
 
-    private static Path folder(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
+    private static Path directory(Path file) {
+        return Objects.requireNonNull(
+                file.toAbsolutePath().getParent(), "the file has no parent directory");
     }
 
     /**
-     * Atomically renames a file, replacing the target. The caller must sync the directory afterwards.
+     * Atomically renames a file, replacing the target. The caller must sync the directory
+     * afterwards.
      */
     static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /**
-     * Flushes the entries of a directory to disk with fsync.
-     */
-    static void sync(Path folder) throws IOException {
-        try (var channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+    /** Flushes the entries of a directory to disk with fsync. */
+    static void sync(Path directory) throws IOException {
+        try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

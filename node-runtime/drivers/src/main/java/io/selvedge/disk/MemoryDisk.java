@@ -14,28 +14,30 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic in-memory {@link Disk} that simulates storage faults: lost and torn unsynced writes, a full disk, fsync failures and bit corruption.
- * <p>The disk outlives the store that uses it. {@link #restart} simulates a process crash, and {@link #losePower} simulates a host crash. After either call, the disk can be locked again.
+ * A deterministic in-memory {@link Disk} that simulates storage faults: lost and torn unsynced
+ * writes, a full disk, fsync failures and bit corruption.
+ *
+ * <p>The disk outlives the store that uses it. {@link #restart} simulates a process crash, and
+ * {@link #losePower} simulates a host crash. After either call, the disk can be locked again.
  */
 public final class MemoryDisk implements Disk {
     private final TreeMap<String, MemoryFile> files = new TreeMap<>();
 
-    /**
-     * The previous versions of files whose deletion or replacement is not yet durable.
-     */
-    private final TreeMap<String, MemoryFile> before = new TreeMap<>();
+    /** The previous versions of files whose deletion or replacement is not yet durable. */
+    private final TreeMap<String, MemoryFile> previousVersions = new TreeMap<>();
 
     private boolean locked;
-    private boolean dark;
+    private boolean poweredOff;
     private long steps;
-    private long darkAfter = Long.MAX_VALUE;
+    private long powerCutStep = Long.MAX_VALUE;
     private long capacity = Long.MAX_VALUE;
     private long forces;
     private long failFrom = Long.MAX_VALUE;
     private long failTo = Long.MAX_VALUE;
 
     /**
-     * Signals a simulated power failure during a disk operation. Further file operations fail until {@link #losePower} or {@link #restart} is called.
+     * Signals a simulated power failure during a disk operation. Further file operations fail until
+     * {@link #losePower} or {@link #restart} is called.
      */
     public static final class PowerCut extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -46,85 +48,81 @@ public final class MemoryDisk implements Disk {
     }
 
     /**
-     * Returns the number of crash points passed so far. A crash point is a moment at which a power failure would leave a distinct state on disk.
+     * Returns the number of crash points passed so far. A crash point is a moment at which a power
+     * failure would leave a distinct state on disk.
      */
     public long steps() {
         return steps;
     }
 
-    /**
-     * Schedules a power failure at a future crash point, where 1 means the next crash point.
-     */
-    public void cutPowerAfter(long more) {
-        darkAfter = steps + more;
+    /** Schedules a power failure at a future crash point, where 1 means the next crash point. */
+    public void cutPowerAfter(long stepCount) {
+        powerCutStep = steps + stepCount;
     }
 
     /**
      * Cancels the power failure scheduled by {@link #cutPowerAfter}, if it has not happened yet.
      */
-    public void keepPower() {
-        darkAfter = Long.MAX_VALUE;
+    public void cancelPowerCut() {
+        powerCutStep = Long.MAX_VALUE;
     }
 
     /**
-     * Simulates a process crash on a host that stays up. The content is unchanged, and the disk can be locked again.
+     * Simulates a process crash on a host that stays up. The content is unchanged, and the disk can
+     * be locked again.
      */
     public void restart() {
         locked = false;
-        dark = false;
-        darkAfter = Long.MAX_VALUE;
+        poweredOff = false;
+        powerCutStep = Long.MAX_VALUE;
     }
 
     /**
-     * Simulates a reboot after a power failure by randomly discarding or tearing unsynced changes. Afterwards the disk can be locked again.
+     * Simulates a reboot after a power failure by randomly discarding or tearing unsynced changes.
+     * Afterwards the disk can be locked again.
      */
     public void losePower(RandomGenerator random) {
-        before.forEach((name, old) -> {
+        previousVersions.forEach((name, old) -> {
             if (random.nextBoolean()) {
                 files.put(name, old);
             }
-            Optional.ofNullable(files.get(name)).ifPresent(MemoryFile::nameIsOnDisk);
+            Optional.ofNullable(files.get(name)).ifPresent(MemoryFile::markNameOnDisk);
         });
-        before.clear();
+        previousVersions.clear();
         files.values().removeIf(file -> !file.isNameOnDisk() && random.nextBoolean());
         files.values().forEach(file -> file.losePower(random));
         restart();
     }
 
-    /**
-     * Limits the total size of all files, in bytes.
-     */
-    public void holdAtMost(long bytes) {
+    /** Limits the total size of all files, in bytes. */
+    public void setCapacity(long bytes) {
         capacity = bytes;
     }
 
     /**
      * Makes future fsync operations on files or on the directory fail.
+     *
      * @param first the first operation that fails, where 1 means the next operation
-     * @param many the number of consecutive operations that fail
+     * @param count the number of consecutive operations that fail
      */
-    public void failForces(long first, long many) {
+    public void failForces(long first, long count) {
         failFrom = forces + first;
-        failTo = failFrom + many;
+        failTo = failFrom + count;
     }
 
-    /**
-     * Corrupts a file by flipping one bit.
-     */
-    public void flip(String name, long bit) throws IOException {
-        file(name).flip(bit);
+    /** Corrupts a file by flipping one bit. */
+    public void flipBit(String name, long bit) throws IOException {
+        file(name).flipBit(bit);
     }
 
-    /**
-     * Returns the total size of all files, in bytes.
-     */
+    /** Returns the total size of all files, in bytes. */
     public long size() {
         return files.values().stream().mapToLong(MemoryFile::size).sum();
     }
 
     @Override
     public void lock() throws IOException {
-        if (locked || dark) {
+        if (locked || poweredOff) {
             throw new IOException("the disk is in use by another process");
         }
         locked = true;
@@ -132,29 +130,31 @@ public final class MemoryDisk implements Disk {
 
     @Override
     public SortedSet<String> list() {
-        lit();
+        requirePower();
         return new TreeSet<>(files.keySet());
     }
 
     @Override
     public byte[] read(String name) throws IOException {
-        lit();
+        requirePower();
         return file(name).content();
     }
 
     @Override
-    public byte[] read(String name, long from, int length) throws IOException {
-        lit();
+    public byte[] read(String name, long offset, int length) throws IOException {
+        requirePower();
         var file = file(name);
-        if (from + length > file.size()) {
-            throw new EOFException("unexpected end of file: %s is shorter than %d bytes".formatted(name, from + length));
+        if (offset + length > file.size()) {
+            throw new EOFException(
+                    "unexpected end of file: %s is shorter than %d bytes"
+                            .formatted(name, offset + length));
         }
-        return file.content((int) from, length);
+        return file.content((int) offset, length);
     }
 
     @Override
     public void append(String name, byte[] bytes) throws IOException {
-        lit();
+        requirePower();
         int fits = (int) Math.min(bytes.length, Math.max(0, capacity - size()));
         files.computeIfAbsent(name, _ -> new MemoryFile()).append(bytes, fits);
         step();
@@ -165,9 +165,9 @@ public final class MemoryDisk implements Disk {
 
     @Override
     public void force(String name) throws IOException {
-        lit();
+        requirePower();
         var file = file(name);
-        if (isForceToFail()) {
+        if (nextForceFails()) {
             file.failToForce();
             throw new IOException("Input/output error");
         }
@@ -177,34 +177,34 @@ public final class MemoryDisk implements Disk {
 
     @Override
     public void truncate(String name, long length) throws IOException {
-        lit();
+        requirePower();
         file(name).truncate((int) length);
         step();
     }
 
     @Override
     public void replace(String name, Content content) throws IOException {
-        lit();
-        var whole = new ByteArrayOutputStream();
-        content.writeTo(whole);
+        requirePower();
+        var buffer = new ByteArrayOutputStream();
+        content.writeTo(buffer);
         step();
-        if (whole.size() > capacity - size()) {
+        if (buffer.size() > capacity - size()) {
             throw new IOException("No space left on device");
         }
-        if (isForceToFail()) {
+        if (nextForceFails()) {
             throw new IOException("Input/output error");
         }
-        putAside(files.put(name, new MemoryFile(whole.toByteArray())), name);
+        rememberPrevious(files.put(name, new MemoryFile(buffer.toByteArray())), name);
         step();
-        forceNames();
+        syncDirectory();
     }
 
     @Override
     public void delete(String name) throws IOException {
-        lit();
-        putAside(files.remove(name), name);
+        requirePower();
+        rememberPrevious(files.remove(name), name);
         step();
-        forceNames();
+        syncDirectory();
     }
 
     @Override
@@ -212,22 +212,22 @@ public final class MemoryDisk implements Disk {
         locked = false;
     }
 
-    private void putAside(@Nullable MemoryFile old, String name) {
+    private void rememberPrevious(@Nullable MemoryFile old, String name) {
         if (old != null) {
-            before.putIfAbsent(name, old);
+            previousVersions.putIfAbsent(name, old);
         }
     }
 
-    private void forceNames() throws IOException {
-        if (isForceToFail()) {
+    private void syncDirectory() throws IOException {
+        if (nextForceFails()) {
             throw new IOException("Input/output error");
         }
-        before.clear();
-        files.values().forEach(MemoryFile::nameIsOnDisk);
+        previousVersions.clear();
+        files.values().forEach(MemoryFile::markNameOnDisk);
         step();
     }
 
-    private boolean isForceToFail() {
+    private boolean nextForceFails() {
         forces++;
         return failFrom <= forces && forces < failTo;
     }
@@ -237,16 +237,16 @@ public final class MemoryDisk implements Disk {
                 .orElseThrow(() -> new NoSuchFileException(name));
     }
 
-    private void lit() {
-        if (dark) {
+    private void requirePower() {
+        if (poweredOff) {
             throw new PowerCut();
         }
     }
 
     private void step() {
         steps++;
-        if (steps >= darkAfter) {
-            dark = true;
+        if (steps >= powerCutStep) {
+            poweredOff = true;
             throw new PowerCut();
         }
     }

@@ -7,37 +7,35 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file on a {@link MemoryDisk}. Tracks both the content that readers see and the part of it that would survive a power failure.
+ * A file on a {@link MemoryDisk}. Tracks both the content that readers see and the part of it that
+ * would survive a power failure.
  */
 final class MemoryFile {
-    private static final int SECTOR = 512;
+    private static final int SECTOR_BYTES = 512;
 
     private byte[] bytes;
     private int size;
-    private int onDisk;
+    private int durableSize;
     private boolean nameOnDisk;
     private int lostFrom;
     private int lostTo;
 
     /**
-     * The content on disk before a truncation that has not been synced yet, or null if there is no such truncation.
+     * The content on disk before a truncation that has not been synced yet, or null if there is no
+     * such truncation.
      */
-    private byte @Nullable [] uncut;
+    private byte @Nullable [] beforeTruncation;
 
-    /**
-     * Creates an empty file whose directory entry is not yet durable.
-     */
+    /** Creates an empty file whose directory entry is not yet durable. */
     MemoryFile() {
         bytes = new byte[0];
     }
 
-    /**
-     * Creates a file whose content is durable but whose directory entry is not.
-     */
-    MemoryFile(byte[] whole) {
-        bytes = whole.clone();
-        size = whole.length;
-        onDisk = whole.length;
+    /** Creates a file whose content is durable but whose directory entry is not. */
+    MemoryFile(byte[] initial) {
+        bytes = initial.clone();
+        size = initial.length;
+        durableSize = initial.length;
     }
 
     int size() {
@@ -48,7 +46,7 @@ final class MemoryFile {
         return nameOnDisk;
     }
 
-    void nameIsOnDisk() {
+    void markNameOnDisk() {
         nameOnDisk = true;
     }
 
@@ -60,59 +58,63 @@ final class MemoryFile {
         return Arrays.copyOfRange(bytes, from, from + length);
     }
 
-    void append(byte[] more, int length) {
+    void append(byte[] data, int length) {
         if (size + length > bytes.length) {
             bytes = Arrays.copyOf(bytes, Math.max(size + length, size + size / 2));
         }
-        System.arraycopy(more, 0, bytes, size, length);
+        System.arraycopy(data, 0, bytes, size, length);
         size += length;
     }
 
     void truncate(int length) {
-        if (length < onDisk) {
-            if (uncut == null) {
-                uncut = Arrays.copyOf(bytes, onDisk);
+        if (length < durableSize) {
+            if (beforeTruncation == null) {
+                beforeTruncation = Arrays.copyOf(bytes, durableSize);
             }
-            onDisk = length;
+            durableSize = length;
         }
         size = length;
         lostTo = Math.min(lostTo, length);
     }
 
     void force() {
-        onDisk = size;
-        uncut = null;
+        durableSize = size;
+        beforeTruncation = null;
         nameOnDisk = true;
     }
 
     /**
-     * Simulates a failed fsync: the kernel treats the unsynced bytes as written, but they never reach the disk.
+     * Simulates a failed fsync: the kernel treats the unsynced bytes as written, but they never
+     * reach the disk.
      */
     void failToForce() {
-        lostFrom = lostFrom < lostTo ? Math.min(lostFrom, onDisk) : onDisk;
+        lostFrom = lostFrom < lostTo ? Math.min(lostFrom, durableSize) : durableSize;
         lostTo = size;
     }
 
-    void flip(long bit) {
+    void flipBit(long bit) {
         bytes[(int) (bit / 8)] ^= (byte) (1 << (bit % 8));
     }
 
     /**
-     * Simulates a power failure by randomly truncating or zeroing unsynced bytes, or by undoing an unsynced truncation.
+     * Simulates a power failure by randomly truncating or zeroing unsynced bytes, or by undoing an
+     * unsynced truncation.
      */
     void losePower(RandomGenerator random) {
         if (lostFrom < lostTo) {
             Arrays.fill(bytes, lostFrom, lostTo, (byte) 0);
         }
-        if (uncut != null && random.nextBoolean()) {
-            bytes = uncut;
-            size = uncut.length;
-        } else if (size > onDisk) {
-            int written = random.nextInt(onDisk, size + 1);
+        if (beforeTruncation != null && random.nextBoolean()) {
+            bytes = beforeTruncation;
+            size = beforeTruncation.length;
+        } else if (size > durableSize) {
+            int written = random.nextInt(durableSize, size + 1);
             switch (random.nextInt(3)) {
                 case 0 -> size = written;
                 case 1 -> Arrays.fill(bytes, written, size, (byte) 0);
-                default -> Arrays.fill(bytes, written, Math.min(size, written + SECTOR), (byte) 0);
+                default ->
+                        Arrays.fill(
+                                bytes, written, Math.min(size, written + SECTOR_BYTES), (byte) 0);
             }
         }
         lostTo = 0;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Crash-safe file access. {@link io.selvedge.disk.AtomicFile} replaces single files atomically. {@link io.selvedge.disk.Disk} abstracts a storage directory and has an in-memory implementation that simulates data loss.
+ * Crash-safe file access. {@link io.selvedge.disk.AtomicFile} replaces single files atomically.
+ * {@link io.selvedge.disk.Disk} abstracts a storage directory and has an in-memory implementation
+ * that simulates data loss.
  */
 @NullMarked
 package io.selvedge.disk;

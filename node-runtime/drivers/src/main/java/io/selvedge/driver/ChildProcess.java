@@ -14,13 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A long-running host program, such as {@code ip monitor}, whose output is read line by line.
- * <p>The kernel kills the program when the thread that started it exits, so the program cannot outlive the JVM, even if the JVM is killed. Start it from a dedicated platform thread. Any thread may close it.
+ *
+ * <p>The kernel kills the program when the thread that started it exits, so the program cannot
+ * outlive the JVM, even if the JVM is killed. Start it from a dedicated platform thread. Any thread
+ * may close it.
  */
 public final class ChildProcess implements AutoCloseable {
     /**
-     * The maximum length of an output line, in characters. Longer lines are truncated; no line that callers parse is that long.
+     * The maximum length of an output line, in characters. Longer lines are truncated; no line that
+     * callers parse is that long.
      */
-    static final int LINE_MAX = 16 * 1024;
+    static final int MAX_LINE_LENGTH = 16 * 1024;
 
     private final Process process;
     private final BufferedReader lines;
@@ -32,10 +36,9 @@ public final class ChildProcess implements AutoCloseable {
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /**
-     * Starts a program, with its standard error merged into its standard output.
-     */
-    public static ChildProcess start(Commands commands, List<String> command) throws IOException {
+    /** Starts a program, with its standard error merged into its standard output. */
+    public static ChildProcess start(CommandRunner commands, List<String> command)
+            throws IOException {
         var line = new ArrayList<>(commands.prefix());
         line.addAll(List.of("setpriv", "--pdeathsig", "KILL"));
         line.addAll(command);
@@ -48,7 +51,8 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Blocks until the next output line is available and returns it, or returns null if the program has exited.
+     * Blocks until the next output line is available and returns it, or returns null if the program
+     * has exited.
      */
     public @Nullable String readLine() throws IOException {
         int next = lines.read();
@@ -57,7 +61,7 @@ public final class ChildProcess implements AutoCloseable {
         }
         var line = new StringBuilder();
         for (; next >= 0 && next != '\n'; next = lines.read()) {
-            if (line.length() < LINE_MAX) {
+            if (line.length() < MAX_LINE_LENGTH) {
                 line.append((char) next);
             }
         }
@@ -65,14 +69,15 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Kills the program if a signal such as SIGSTOP has suspended it. A suspended monitor prints nothing, which cannot be distinguished from having nothing to report.
+     * Kills the program if a signal such as SIGSTOP has suspended it. A suspended monitor prints
+     * nothing, which cannot be distinguished from having nothing to report.
      */
-    public void endIfStopped() {
+    public void killIfSuspended() {
         try {
             if (Files.readString(Path.of("/proc/" + process.pid() + "/stat")).contains(") T ")) {
                 close();
             }
-        } catch (IOException ended) {
+        } catch (IOException exited) {
             // The process has exited, which the reader sees as end of stream.
         }
     }

@@ -9,12 +9,18 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and changes one kind of host state, such as routes or nftables rules, so that it can be reconciled with the node's plan (its desired state).
- * <p>The methods block and are called by one thread at a time. An {@link IOException} means that the operation failed, and its message explains how to fix the problem. The caller then observes again and retries with backoff, which repairs a partially applied diff. Resources that Selvedge does not manage are neither reported nor changed.
+ * Reads and changes one kind of host state, such as routes or nftables rules, so that it can be
+ * reconciled with the node's plan (its desired state).
+ *
+ * <p>The methods block and are called by one thread at a time. An {@link IOException} means that
+ * the operation failed, and its message explains how to fix the problem. The caller then observes
+ * again and retries with backoff, which repairs a partially applied diff. Resources that Selvedge
+ * does not manage are neither reported nor changed.
  */
 public interface Driver<R extends Resource> {
     /**
-     * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or ipsec.
+     * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or
+     * ipsec.
      */
     String name();
 
@@ -24,15 +30,18 @@ public interface Driver<R extends Resource> {
     SortedSet<String> observe() throws IOException;
 
     /**
-     * Describes foreign configuration on the host that prevents this driver's resources from working, and how to fix it. Called only when the host matches the plan.
+     * Describes foreign configuration on the host that prevents this driver's resources from
+     * working, and how to fix it. Called only when the host matches the plan.
+     *
      * @return a message for the operator, or null if there is no conflict
      */
-    default @Nullable String hindrance() throws IOException {
+    default @Nullable String findConflict() throws IOException {
         return null;
     }
 
     /**
-     * Applies exactly the given diff to the host. Additions are applied before removals wherever the two could overlap.
+     * Applies exactly the given diff to the host. Additions are applied before removals wherever
+     * the two could overlap.
      */
     void apply(Diff<R> diff) throws IOException;
 }

@@ -8,42 +8,48 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The driver for an IKE daemon. It reconciles keys and connection definitions, and it lists and controls the resulting security associations (SAs). The daemon is a separate process that outlives the JVM.
+ * The driver for an IKE daemon. It reconciles keys and connection definitions, and it lists and
+ * controls the resulting security associations (SAs). The daemon is a separate process that
+ * outlives the JVM.
  */
 public interface IpsecBackend extends Driver<IpsecResource> {
 
     /**
-     * Returns all current IKE SAs of the daemon, including those of connections that are not in the plan.
+     * Returns all current IKE SAs of the daemon, including those of connections that are not in the
+     * plan.
      */
-    List<IkeSa> associations() throws IOException;
+    List<IkeSa> listSas() throws IOException;
 
     /**
-     * Initiates the main CHILD_SA of a connection and returns immediately. The outcome is visible in {@link #associations}.
+     * Initiates the main CHILD_SA of a connection and returns immediately. The outcome is visible
+     * in {@link #listSas}.
      */
     void initiate(IpsecResource.Connection connection) throws IOException;
 
     /**
-     * Initiates the transit CHILD_SA of a connection within its existing IKE SA, and returns immediately.
+     * Initiates the transit CHILD_SA of a connection within its existing IKE SA, and returns
+     * immediately.
      */
-    void widen(IpsecResource.Connection connection) throws IOException;
+    void initiateTransit(IpsecResource.Connection connection) throws IOException;
 
     /**
-     * Starts rekeying a CHILD_SA and returns immediately. Does nothing if the CHILD_SA no longer exists.
+     * Starts rekeying a CHILD_SA and returns immediately. Does nothing if the CHILD_SA no longer
+     * exists.
      */
     void rekey(long child) throws IOException;
 
-    /**
-     * Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond.
-     */
+    /** Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond. */
     void terminate(long id) throws IOException;
 
     /**
-     * Registers a listener that runs, on any thread, whenever an SA is established, deleted or rekeyed.
+     * Registers a listener that runs, on any thread, whenever an SA is established, deleted or
+     * rekeyed.
      */
     void onChange(Runnable listener);
 
     /**
-     * Registers a listener that runs, on any thread, when the connection to the daemon is re-established. A restarted daemon may have lost all keys and connections.
+     * Registers a listener that runs, on any thread, when the connection to the daemon is
+     * re-established. A restarted daemon may have lost all keys and connections.
      */
-    void onReturn(Runnable listener);
+    void onReconnect(Runnable listener);
 }

@@ -7,22 +7,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the pods that are actually running on this host. A call blocks for a few seconds at most. Not thread-safe.
+ * Lists the pods that are actually running on this host. A call blocks for a few seconds at most.
+ * Not thread-safe.
  */
 @FunctionalInterface
 public interface PodSource {
     /**
      * The pods that were running at one point in time.
+     *
      * @param source a human-readable description of where the list came from
      */
-    record Reading(String source, List<RunningPod> pods) {
-        public Reading {
+    record Snapshot(String source, List<RunningPod> pods) {
+        public Snapshot {
             pods = List.copyOf(pods);
         }
     }
 
     /**
-     * Returns the running pods, or null if no source on the host is available. Null means unknown, not that there are no pods.
+     * Returns the running pods, or null if no source on the host is available. Null means unknown,
+     * not that there are no pods.
      */
-    @Nullable Reading read();
+    @Nullable Snapshot read();
 }

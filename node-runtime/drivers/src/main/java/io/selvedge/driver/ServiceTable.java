@@ -10,42 +10,44 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the host rules that load-balance connections from Kubernetes Service addresses to backends. There are too many rules to read back on every change, so callers pass incremental changes.
- * <p>The methods block and are called by one thread at a time. Methods that modify rules return the number of operations performed. After an {@link IOException}, the caller must resynchronize with {@link #hold}.
+ * Manages the host rules that load-balance connections from Kubernetes Service addresses to
+ * backends. There are too many rules to read back on every change, so callers pass incremental
+ * changes.
+ *
+ * <p>The methods block and are called by one thread at a time. Methods that modify rules return the
+ * number of operations performed. After an {@link IOException}, the caller must resynchronize with
+ * {@link #sync}.
  */
 public interface ServiceTable extends AutoCloseable {
-    /**
-     * Supplies Service frontends one at a time.
-     */
+    /** Supplies Service frontends one at a time. */
     @FunctionalInterface
     interface Frontends {
-        void forEach(Consumer<Frontend> taker);
+        void forEach(Consumer<Frontend> consumer);
     }
 
     /**
-     * Performs a full synchronization: reads the current rules and applies the difference to the given frontends.
+     * Performs a full synchronization: reads the current rules and applies the difference to the
+     * given frontends.
      */
-    int hold(ServiceBaseConfig ground, Frontends all) throws IOException;
+    int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException;
 
     /**
-     * Replaces the frontends in {@code before} with those in {@code after}, without reading the current rules.
+     * Replaces the frontends in {@code before} with those in {@code after}, without reading the
+     * current rules.
      */
     int change(List<Frontend> before, List<Frontend> after) throws IOException;
 
-    /**
-     * Removes all Service rules from the host.
-     */
+    /** Removes all Service rules from the host. */
     int remove() throws IOException;
 
-    /**
-     * Returns true only if no other program can have modified the Service rules.
-     */
+    /** Returns true only if no other program can have modified the Service rules. */
     boolean isUntouched() throws IOException;
 
     /**
-     * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes precedence. Returns null if there is no other proxy.
+     * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes
+     * precedence. Returns null if there is no other proxy.
      */
-    @Nullable String rival() throws IOException;
+    @Nullable String conflictingProxy() throws IOException;
 
     @Override
     void close();

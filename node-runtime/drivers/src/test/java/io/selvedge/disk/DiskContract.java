@@ -18,12 +18,13 @@ import org.junit.jupiter.api.Test;
 abstract class DiskContract {
 
     /**
-     * Opens a handle to the directory under test. All calls within one test refer to the same directory.
+     * Opens a handle to the directory under test. All calls within one test refer to the same
+     * directory.
      */
     abstract Disk disk() throws IOException;
 
     @Test
-    void whatIsAppendedIsRead() throws IOException {
+    void readsAppendedData() throws IOException {
         try (var disk = disk()) {
             disk.append("log", bytes("one "));
             disk.append("log", bytes("two "));
@@ -41,7 +42,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void whatIsReplacedIsWhole() throws IOException {
+    void replaceOverwritesWholeFile() throws IOException {
         try (var disk = disk()) {
             disk.append("file", bytes("long, and to be forgotten"));
             disk.replace("file", out -> out.write(bytes("new")));
@@ -55,7 +56,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void aReplacementThatFailsLeavesTheOld() throws IOException {
+    void failedReplaceKeepsOldContent() throws IOException {
         try (var disk = disk()) {
             disk.append("file", bytes("old"));
             assertThatIOException()
@@ -73,7 +74,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void whatIsCutOffIsGone() throws IOException {
+    void truncateDiscardsTail() throws IOException {
         try (var disk = disk()) {
             disk.append("log", bytes("one two"));
             disk.truncate("log", 4);
@@ -85,7 +86,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void whatIsDeletedIsAbsentAndMayBeDeletedAgain() throws IOException {
+    void deleteRemovesFileAndIsIdempotent() throws IOException {
         try (var disk = disk()) {
             disk.append("log", bytes("one"));
             disk.delete("log");
@@ -98,7 +99,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void whatIsNotThereIsNotRead() throws IOException {
+    void failsOnMissingFileOrReadPastEnd() throws IOException {
         try (var disk = disk()) {
             disk.append("log", bytes("one"));
 
@@ -114,7 +115,7 @@ abstract class DiskContract {
     }
 
     @Test
-    void oneHasTheFolderUntilItIsGivenBack() throws IOException {
+    void lockIsExclusiveUntilClosed() throws IOException {
         var first = disk();
         first.lock();
         var second = disk();

@@ -21,22 +21,22 @@ class MemoryDiskTest extends DiskContract {
     }
 
     @Test
-    void aLossOfPowerKeepsWhatWasForcedAndAnyPartOfTheRest() throws IOException {
-        var left = new TreeSet<String>();
+    void powerLossKeepsSyncedDataAndAnyPrefixOfTheRest() throws IOException {
+        var outcomes = new TreeSet<String>();
         for (int seed = 0; seed < 200; seed++) {
             var torn = new MemoryDisk();
             torn.append("log", bytes("ab"));
             torn.force("log");
             torn.append("log", bytes("cd"));
             torn.losePower(new SplittableRandom(seed));
-            left.add(new String(torn.read("log"), StandardCharsets.UTF_8));
+            outcomes.add(new String(torn.read("log"), StandardCharsets.UTF_8));
         }
 
-        assertThat(left).containsExactlyInAnyOrder("ab", "abc", "abcd", "ab\0\0", "abc\0");
+        assertThat(outcomes).containsExactlyInAnyOrder("ab", "abc", "abcd", "ab\0\0", "abc\0");
     }
 
     @Test
-    void aNameThatWasNotForcedMayBeLost() throws IOException {
+    void powerLossMayDropUnsyncedFile() throws IOException {
         int kept = 0;
         for (int seed = 0; seed < 100; seed++) {
             var lossy = new MemoryDisk();
@@ -48,27 +48,27 @@ class MemoryDiskTest extends DiskContract {
     }
 
     @Test
-    void aCutOfThePowerLeavesTheOldOrTheNew() throws IOException {
-        var left = new TreeSet<String>();
+    void powerLossDuringReplaceLeavesOldOrNewContent() throws IOException {
+        var outcomes = new TreeSet<String>();
         for (int cut = 1; cut <= 3; cut++) {
             for (int seed = 0; seed < 20; seed++) {
-                var dying = new MemoryDisk();
-                dying.replace("file", out -> out.write('o'));
-                dying.cutPowerAfter(cut);
-                assertThatThrownBy(() -> dying.replace("file", out -> out.write('n')))
+                var failing = new MemoryDisk();
+                failing.replace("file", out -> out.write('o'));
+                failing.cutPowerAfter(cut);
+                assertThatThrownBy(() -> failing.replace("file", out -> out.write('n')))
                         .isInstanceOf(MemoryDisk.PowerCut.class);
-                assertThatThrownBy(dying::list).isInstanceOf(MemoryDisk.PowerCut.class);
-                dying.losePower(new SplittableRandom(seed));
-                left.add(cut + " " + (char) dying.read("file")[0]);
+                assertThatThrownBy(failing::list).isInstanceOf(MemoryDisk.PowerCut.class);
+                failing.losePower(new SplittableRandom(seed));
+                outcomes.add(cut + " " + (char) failing.read("file")[0]);
             }
         }
-        assertThat(left).containsExactly("1 o", "2 n", "2 o", "3 n");
+        assertThat(outcomes).containsExactly("1 o", "2 n", "2 o", "3 n");
     }
 
     @Test
-    void aFullDiskTakesAPartOfAnAppendAndNothingOfAReplacement() throws IOException {
+    void fullDiskAppendsPartiallyAndRejectsReplace() throws IOException {
         disk.append("log", bytes("ab"));
-        disk.holdAtMost(3);
+        disk.setCapacity(3);
 
         assertThatIOException().isThrownBy(() -> disk.append("log", bytes("cd")));
         assertThat(disk.read("log")).asString().isEqualTo("abc");
@@ -79,7 +79,7 @@ class MemoryDiskTest extends DiskContract {
     }
 
     @Test
-    void whatFailedToBeForcedIsNotOnDiskHoweverOftenItIsForcedAgain() throws IOException {
+    void retryingFailedSyncDoesNotPersistData() throws IOException {
         disk.append("log", bytes("ab"));
         disk.force("log");
         disk.append("log", bytes("cd"));
@@ -91,7 +91,7 @@ class MemoryDiskTest extends DiskContract {
     }
 
     @Test
-    void whatWasCutOffAfterAFailureMayBeWrittenAgain() throws IOException {
+    void persistsDataRewrittenAfterFailedSyncAndTruncate() throws IOException {
         disk.append("log", bytes("ab"));
         disk.failForces(1, 1);
         assertThatIOException().isThrownBy(() -> disk.force("log"));
@@ -103,9 +103,9 @@ class MemoryDiskTest extends DiskContract {
     }
 
     @Test
-    void bitsRot() throws IOException {
+    void flipCorruptsOneBit() throws IOException {
         disk.append("log", bytes("ab"));
-        disk.flip("log", 9);
+        disk.flipBit("log", 9);
         assertThat(disk.read("log")).asString().isEqualTo("a`");
     }
 }

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 
 class ChildProcessTest {
     @Test
-    void aLineThatHardlyEndsIsCutAndTheNextIsHeard() throws IOException {
-        var talks = "head -c 1000000 /dev/zero | tr '\\0' x; echo; echo next";
-        try (var companion =
-                ChildProcess.start(new Commands(List.of()), List.of("sh", "-c", talks))) {
-            assertThat(companion.readLine()).hasSize(ChildProcess.LINE_MAX);
-            assertThat(companion.readLine()).isEqualTo("next");
-            assertThat(companion.readLine()).isNull();
+    void truncatesOverlongLineAndReadsNextLine() throws IOException {
+        var script = "head -c 1000000 /dev/zero | tr '\\0' x; echo; echo next";
+        try (var process =
+                ChildProcess.start(new CommandRunner(List.of()), List.of("sh", "-c", script))) {
+            assertThat(process.readLine()).hasSize(ChildProcess.MAX_LINE_LENGTH);
+            assertThat(process.readLine()).isEqualTo("next");
+            assertThat(process.readLine()).isNull();
         }
     }
 }

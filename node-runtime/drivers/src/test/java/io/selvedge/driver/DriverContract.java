@@ -17,30 +17,32 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Contract tests for the {@link Driver} behavior that the reconciler relies on: applying a diff produces exactly the desired state.
+ * Contract tests for the {@link Driver} behavior that the reconciler relies on: applying a diff
+ * produces exactly the desired state.
  */
 public abstract class DriverContract<R extends Resource> {
-    private static final Reason TEST = new Reason("required by a test", List.of());
+    private static final Reason TEST_REASON = new Reason("required by a test", List.of());
 
     /**
-     * Returns a driver for the host under test that has no cached state, as after a process restart.
+     * Returns a driver for the host under test that has no cached state, as after a process
+     * restart.
      */
-    protected abstract Driver<R> opened() throws IOException;
+    protected abstract Driver<R> openDriver() throws IOException;
+
+    /** Returns the resources of the initial plan. */
+    protected abstract List<R> firstPlan();
 
     /**
-     * Returns the resources of the initial plan.
+     * Returns the resources of a later plan, which keeps some resources of the initial plan and
+     * adds new resources.
      */
-    protected abstract List<R> first();
+    protected abstract List<R> secondPlan();
 
     /**
-     * Returns the resources of a later plan, which keeps some resources of the initial plan and adds new resources.
+     * Returns whether the resource with this key can be changed but never removed, such as a kernel
+     * setting.
      */
-    protected abstract List<R> second();
-
-    /**
-     * Returns whether the resource with this key can be changed but never removed, such as a kernel setting.
-     */
-    protected boolean isLasting(String key) {
+    protected boolean isPermanent(String key) {
         return false;
     }
 
@@ -51,85 +53,88 @@ public abstract class DriverContract<R extends Resource> {
 
     protected static <R extends Resource> SortedMap<String, Planned<R>> desired(List<R> resources) {
         var desired = new TreeMap<String, Planned<R>>();
-        resources.forEach(each -> desired.put(each.key(), new Planned<>(each, TEST)));
+        resources.forEach(each -> desired.put(each.key(), new Planned<>(each, TEST_REASON)));
         return desired;
     }
 
-    protected Diff<R> towards(List<R> resources) throws IOException {
-        return Diff.between(opened().observe(), desired(resources));
+    protected Diff<R> diffTo(List<R> resources) throws IOException {
+        return Diff.between(openDriver().observe(), desired(resources));
     }
 
     /**
-     * Reconciles as the node agent does (observe, diff, apply), using a driver without cached state.
+     * Reconciles as the node agent does (observe, diff, apply), using a driver without cached
+     * state.
      */
     protected void reconcile(List<R> resources) throws IOException {
-        opened().apply(towards(resources));
+        openDriver().apply(diffTo(resources));
     }
 
-    protected void assertStanding(List<R> resources) throws IOException {
-        var driver = opened();
-        for (int look = 0; look < 2; look++) {
+    protected void assertApplied(List<R> resources) throws IOException {
+        var driver = openDriver();
+        for (int observation = 0; observation < 2; observation++) {
             var diff = Diff.between(driver.observe(), desired(resources));
-            assertThat(diff.add()).as("missing resources in observation %d", look).isEmpty();
-            assertThat(diff.remove()).as("unexpected resources in observation %d", look).allMatch(this::isLasting);
+            assertThat(diff.add()).as("missing resources in observation %d", observation).isEmpty();
+            assertThat(diff.remove())
+                    .as("unexpected resources in observation %d", observation)
+                    .allMatch(this::isPermanent);
         }
     }
 
     @Test
-    void nothingOfOursStandsAtFirst() throws IOException {
-        assertThat(opened().observe()).allMatch(this::isLasting);
+    void observesNoManagedResourcesInitially() throws IOException {
+        assertThat(openDriver().observe()).allMatch(this::isPermanent);
     }
 
     @Test
-    void whatIsPlannedStandsAndTheSecondDifferenceIsEmpty() throws IOException {
-        reconcile(first());
-        assertStanding(first());
+    void appliesPlanAndLeavesEmptyDiff() throws IOException {
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void aChangedPlanReplacesTheOldOne() throws IOException {
-        reconcile(first());
-        reconcile(second());
-        assertStanding(second());
-        reconcile(first());
-        assertStanding(first());
+    void replacesOldPlanWithChangedPlan() throws IOException {
+        reconcile(firstPlan());
+        reconcile(secondPlan());
+        assertApplied(secondPlan());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void anEmptyPlanLeavesNothing() throws IOException {
-        reconcile(first());
+    void emptyPlanRemovesAllManagedResources() throws IOException {
+        reconcile(firstPlan());
         reconcile(List.of());
-        assertThat(opened().observe()).allMatch(this::isLasting);
-        reconcile(first());
-        assertStanding(first());
+        assertThat(openDriver().observe()).allMatch(this::isPermanent);
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void anEmptyDifferenceDoesNothing() throws IOException {
-        opened().apply(new Diff<>(new TreeSet<>(), List.of()));
-        assertThat(opened().observe()).allMatch(this::isLasting);
+    void emptyDiffChangesNothing() throws IOException {
+        openDriver().apply(new Diff<>(new TreeSet<>(), List.of()));
+        assertThat(openDriver().observe()).allMatch(this::isPermanent);
     }
 
     @Test
-    void aHalfAppliedDifferenceIsRepaired() throws IOException {
-        var half = new ArrayList<>(first());
+    void completesPartiallyAppliedPlan() throws IOException {
+        var half = new ArrayList<>(firstPlan());
         half.subList(half.size() / 2, half.size()).clear();
         reconcile(half);
-        reconcile(first());
-        assertStanding(first());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void whatSomebodyTookAwayComesBack() throws IOException {
-        for (var resource : first()) {
-            if (!isLasting(resource.key())) {
-                reconcile(first());
+    void restoresExternallyRemovedResources() throws IOException {
+        for (var resource : firstPlan()) {
+            if (!isPermanent(resource.key())) {
+                reconcile(firstPlan());
                 drift(resource.key());
-                assertThat(towards(first()).add())
+                assertThat(diffTo(firstPlan()).add())
                         .as("resources to add after removing " + resource.key())
                         .isNotEmpty();
-                reconcile(first());
-                assertStanding(first());
+                reconcile(firstPlan());
+                assertApplied(firstPlan());
             }
         }
     }

@@ -33,25 +33,25 @@ import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Contract tests that every {@link IpsecBackend} must pass. The tests connect two nodes, {@code left} and {@code right}.
+ * Contract tests that every {@link IpsecBackend} must pass. The tests connect two nodes, {@code
+ * left} and {@code right}.
  */
 public abstract class IpsecBackendContract {
     protected static final OwnIkeKey LEFT_KEY = newKey();
     protected static final OwnIkeKey RIGHT_KEY = newKey();
-    private static final IkeKey STRANGER = newKey().publicKey();
+    private static final IkeKey UNKNOWN_KEY = newKey().publicKey();
     private static final SortedSet<Cidr> LEFT = cidrs("10.50.1.0/24", "100.71.0.1/32");
     private static final SortedSet<Cidr> RIGHT = cidrs("10.50.2.0/24", "100.71.0.2/32");
 
     /**
-     * Returns the backend of the left node. Each node must have the first address of each of its local traffic selectors.
+     * Returns the backend of the left node. Each node must have the first address of each of its
+     * local traffic selectors.
      */
     protected abstract IpsecBackend left();
 
     protected abstract IpsecBackend right();
 
-    /**
-     * Returns a new backend for the left node's running IKE daemon, as after a JVM restart.
-     */
+    /** Returns a new backend for the left node's running IKE daemon, as after a JVM restart. */
     protected abstract IpsecBackend leftReopened() throws IOException;
 
     protected abstract void loadForeignConnection(String name) throws IOException;
@@ -60,14 +60,14 @@ public abstract class IpsecBackendContract {
 
     protected abstract void killLeftDaemon() throws IOException;
 
-    protected abstract void cut() throws IOException;
+    protected abstract void cutLink() throws IOException;
 
-    protected abstract void heal() throws IOException;
+    protected abstract void restoreLink() throws IOException;
 
     protected abstract IpAddress rightAddress();
 
     @Test
-    void whatWasAppliedIsObserved() throws IOException {
+    void observesAppliedResources() throws IOException {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
 
         assertThat(left().observe())
@@ -82,7 +82,7 @@ public abstract class IpsecBackendContract {
     }
 
     @Test
-    void connectionsThatAreNotOursAreLeftAlone() throws IOException {
+    void keepsForeignConnections() throws IOException {
         loadForeignConnection("office");
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
         left().apply(Diff.between(left().observe(), new TreeMap<>()));
@@ -92,8 +92,8 @@ public abstract class IpsecBackendContract {
     }
 
     @Test
-    void oneRefusedResourceDoesNotHinderTheOthers() {
-        var unknownKey = new OwnKey(STRANGER);
+    void appliesRemainingResourcesWhenOneIsRejected() {
+        var unknownKey = new OwnKey(UNKNOWN_KEY);
 
         assertThatThrownBy(
                         () -> {
@@ -107,7 +107,7 @@ public abstract class IpsecBackendContract {
     }
 
     @Test
-    void bothEndsStandAfterOneInitiated() throws IOException {
+    void establishesSaOnBothEndsAfterOneInitiates() throws IOException {
         var leftChanges = new AtomicInteger();
         var rightChanges = new AtomicInteger();
         left().onChange(leftChanges::incrementAndGet);
@@ -115,8 +115,8 @@ public abstract class IpsecBackendContract {
 
         connect();
 
-        var left = left().associations().getFirst();
-        var right = right().associations().getFirst();
+        var left = left().listSas().getFirst();
+        var right = right().listSas().getFirst();
         assertThat(left.connection()).isEqualTo(leftToRight().name());
         assertThat(right.connection()).isEqualTo(rightToLeft(LEFT_KEY.publicKey()).name());
         assertThat(left.remoteId()).isEqualTo("right");
@@ -130,102 +130,102 @@ public abstract class IpsecBackendContract {
         untilAsserted(() -> assertThat(rightChanges).hasPositiveValue());
 
         left().initiate(leftToRight());
-        untilAsserted(() -> assertStands(right()));
-        assertThat(left().associations()).hasSize(1);
+        untilAsserted(() -> assertEstablished(right()));
+        assertThat(left().listSas()).hasSize(1);
     }
 
     @Test
-    void aPeerWithAnotherKeyIsRefused() throws IOException {
+    void rejectsPeerWithWrongKey() throws IOException {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
-        apply(right(), RIGHT_KEY.publicKey(), rightToLeft(STRANGER));
+        apply(right(), RIGHT_KEY.publicKey(), rightToLeft(UNKNOWN_KEY));
 
         left().initiate(leftToRight());
 
         await().during(Duration.ofMillis(300))
                 .atMost(Duration.ofSeconds(5))
-                .until(() -> noneStands(left()) && noneStands(right()));
-        untilAsserted(() -> assertThat(left().associations()).isEmpty());
+                .until(() -> noneEstablished(left()) && noneEstablished(right()));
+        untilAsserted(() -> assertThat(left().listSas()).isEmpty());
 
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));
         left().initiate(leftToRight());
-        untilAsserted(() -> assertStands(left()));
+        untilAsserted(() -> assertEstablished(left()));
     }
 
     @Test
-    void removingAConnectionEndsNoAssociation() throws IOException {
+    void keepsIkeSaWhenConnectionIsRemoved() throws IOException {
         connect();
-        long id = left().associations().getFirst().id();
+        long id = left().listSas().getFirst().id();
 
         apply(left(), LEFT_KEY.publicKey());
         apply(right(), RIGHT_KEY.publicKey());
 
-        assertStands(left());
-        assertStands(right());
-        assertThat(left().associations().getFirst().id()).isEqualTo(id);
+        assertEstablished(left());
+        assertEstablished(right());
+        assertThat(left().listSas().getFirst().id()).isEqualTo(id);
     }
 
     @Test
-    void terminatingNeedsNoPeer() throws IOException {
+    void terminatesIkeSaWhilePeerIsUnreachable() throws IOException {
         connect();
-        long id = left().associations().getFirst().id();
-        cut();
+        long id = left().listSas().getFirst().id();
+        cutLink();
         try {
             long start = System.nanoTime();
             left().terminate(id);
 
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .isLessThan(Duration.ofMillis(500));
-            assertThat(left().associations()).isEmpty();
+            assertThat(left().listSas()).isEmpty();
             left().terminate(id);
 
             left().initiate(leftToRight());
             untilAsserted(() -> assertConnecting(left()));
             left().initiate(leftToRight());
-            assertThat(left().associations()).hasSize(1);
+            assertThat(left().listSas()).hasSize(1);
         } finally {
-            heal();
+            restoreLink();
         }
-        untilAsserted(() -> assertStands(left()));
+        untilAsserted(() -> assertEstablished(left()));
     }
 
     @Test
-    void terminatingTellsThePeer() throws IOException {
+    void notifiesPeerOnTerminate() throws IOException {
         connect();
 
-        left().terminate(left().associations().getFirst().id());
+        left().terminate(left().listSas().getFirst().id());
 
-        untilAsserted(() -> assertThat(right().associations()).isEmpty());
+        untilAsserted(() -> assertThat(right().listSas()).isEmpty());
     }
 
     @Test
-    void aSecondBackendFindsAllAsItIs() throws IOException {
+    void reopenedBackendFindsExistingState() throws IOException {
         connect();
-        var before = left().associations().getFirst();
+        var before = left().listSas().getFirst();
 
         var reopened = leftReopened();
 
         assertThat(diff(reopened, LEFT_KEY.publicKey(), leftToRight()).isEmpty()).isTrue();
-        var after = reopened.associations().getFirst();
+        var after = reopened.listSas().getFirst();
         assertThat(after.id()).isEqualTo(before.id());
         assertThat(after.children().getFirst().spiIn())
                 .isEqualTo(before.children().getFirst().spiIn());
     }
 
     @Test
-    void aDaemonThatDiedIsBackAndEmpty() throws IOException {
+    void restartsKilledDaemonWithEmptyState() throws IOException {
         connect();
 
         killLeftDaemon();
 
         assertThat(left().observe()).isEmpty();
-        assertThat(left().associations()).isEmpty();
+        assertThat(left().listSas()).isEmpty();
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
         left().initiate(leftToRight());
-        untilAsserted(() -> assertStands(left()));
+        untilAsserted(() -> assertEstablished(left()));
     }
 
     @Test
-    void aNarrowedChildCarriesWhatBothWantAndIsReplaced() throws IOException {
+    void narrowsChildSaToCommonSelectorsAndReplacesItLater() throws IOException {
         var part = cidrs("10.50.2.1/32");
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
         apply(
@@ -233,26 +233,44 @@ public abstract class IpsecBackendContract {
                 RIGHT_KEY.publicKey(),
                 connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, part, LEFT));
         left().initiate(leftToRight());
-        untilAsserted(() -> assertThat(noneStands(left())).isFalse());
-        assertThat(left().associations().getFirst().children())
+        untilAsserted(() -> assertThat(noneEstablished(left())).isFalse());
+        assertThat(left().listSas().getFirst().children())
                 .singleElement()
                 .returns(part, IkeSa.Child::remote);
 
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));
         left().initiate(leftToRight());
 
-        untilAsserted(() -> assertStands(left()));
-        untilAsserted(() -> assertStands(right()));
+        untilAsserted(() -> assertEstablished(left()));
+        untilAsserted(() -> assertEstablished(right()));
     }
 
     @Test
-    void disjointSelectorsLeaveNothingInTheWay() throws IOException {
+    void connectsAfterDisjointSelectorsAreFixed() throws IOException {
         var other = cidrs("100.71.0.2/32");
-        var mine = cidrs("10.50.1.0/24");
-        var theirs = cidrs("10.50.2.0/24");
-        var out = connection("left", LEFT_KEY, "right", RIGHT_KEY.publicKey(), true, mine, theirs);
-        var old = connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, other, mine);
-        var in = connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, theirs, mine);
+        var localCidrs = cidrs("10.50.1.0/24");
+        var remoteCidrs = cidrs("10.50.2.0/24");
+        var out =
+                connection(
+                        "left",
+                        LEFT_KEY,
+                        "right",
+                        RIGHT_KEY.publicKey(),
+                        true,
+                        localCidrs,
+                        remoteCidrs);
+        var old =
+                connection(
+                        "right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, other, localCidrs);
+        var in =
+                connection(
+                        "right",
+                        RIGHT_KEY,
+                        "left",
+                        LEFT_KEY.publicKey(),
+                        false,
+                        remoteCidrs,
+                        localCidrs);
         apply(left(), LEFT_KEY.publicKey(), out);
         apply(right(), RIGHT_KEY.publicKey(), old);
         left().initiate(out);
@@ -261,13 +279,13 @@ public abstract class IpsecBackendContract {
 
         untilAsserted(() -> {
             left().initiate(out);
-            assertStands(left());
-            assertStands(right());
+            assertEstablished(left());
+            assertEstablished(right());
         });
     }
 
     @Test
-    void aNewConnectionStandsBesideTheOldOne() throws IOException {
+    void establishesNewConnectionAlongsideOldConnection() throws IOException {
         connect();
         var wider = cidrs("10.50.0.0/16", "100.71.0.0/16");
         var out = connection("left", LEFT_KEY, "right", RIGHT_KEY.publicKey(), true, LEFT, wider);
@@ -278,52 +296,53 @@ public abstract class IpsecBackendContract {
         left().initiate(out);
 
         untilAsserted(() ->
-                assertThat(left().associations())
-                        .filteredOn(association -> !association.children().isEmpty())
+                assertThat(left().listSas())
+                        .filteredOn(ikeSa -> !ikeSa.children().isEmpty())
                         .extracting(IkeSa::connection)
                         .containsExactlyInAnyOrder(leftToRight().name(), out.name()));
         var old =
-                left().associations().stream()
+                left().listSas().stream()
                         .filter(a -> a.connection().equals(leftToRight().name()))
                         .findFirst()
                         .orElseThrow();
         left().terminate(old.id());
         untilAsserted(() ->
-                assertThat(right().associations())
+                assertThat(right().listSas())
                         .extracting(IkeSa::connection)
                         .containsExactly(in.name()));
-        assertStands(left());
+        assertEstablished(left());
     }
 
     @Test
-    void n7_aSecondChildJoinsTheAssociationAndIsNewestAfterARekey() throws IOException {
+    void addsSecondChildSaToIkeSaAndRekeysIt() throws IOException {
         var all = cidrs("10.50.0.0/16", "100.71.0.0/16");
-        var out = leftToRight().with(new IpsecResource.Selectors(LEFT, all));
+        var out = leftToRight().withTransit(new IpsecResource.Selectors(LEFT, all));
         apply(left(), LEFT_KEY.publicKey(), out);
         apply(
                 right(),
                 RIGHT_KEY.publicKey(),
-                rightToLeft(LEFT_KEY.publicKey()).with(new IpsecResource.Selectors(all, LEFT)));
+                rightToLeft(LEFT_KEY.publicKey())
+                        .withTransit(new IpsecResource.Selectors(all, LEFT)));
         left().initiate(out);
-        untilAsserted(() -> assertStands(left()));
+        untilAsserted(() -> assertEstablished(left()));
 
-        left().widen(out);
+        left().initiateTransit(out);
         untilAsserted(() ->
-                assertThat(right().associations())
+                assertThat(right().listSas())
                         .singleElement()
-                        .satisfies(one -> assertThat(one.children()).hasSize(2)));
-        untilAsserted(() -> assertThat(childrenTo(all)).hasSize(1));
-        long first = childrenTo(all).getFirst();
+                        .satisfies(ikeSa -> assertThat(ikeSa.children()).hasSize(2)));
+        untilAsserted(() -> assertThat(childSasTo(all)).hasSize(1));
+        long first = childSasTo(all).getFirst();
 
         left().rekey(first);
         untilAsserted(
-                () -> assertThat(childrenTo(all)).singleElement().matches(child -> child > first));
-        assertThat(childrenTo(RIGHT)).hasSize(1);
+                () -> assertThat(childSasTo(all)).singleElement().matches(child -> child > first));
+        assertThat(childSasTo(RIGHT)).hasSize(1);
         left().rekey(Integer.MAX_VALUE);
     }
 
-    private List<Long> childrenTo(SortedSet<Cidr> remote) throws IOException {
-        return left().associations().stream()
+    private List<Long> childSasTo(SortedSet<Cidr> remote) throws IOException {
+        return left().listSas().stream()
                 .flatMap(each -> each.children().stream())
                 .filter(child -> child.remote().equals(remote))
                 .map(IkeSa.Child::id)
@@ -334,28 +353,28 @@ public abstract class IpsecBackendContract {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));
         left().initiate(leftToRight());
-        untilAsserted(() -> assertStands(left()));
-        untilAsserted(() -> assertStands(right()));
+        untilAsserted(() -> assertEstablished(left()));
+        untilAsserted(() -> assertEstablished(right()));
     }
 
-    private static void assertStands(IpsecBackend backend) throws IOException {
-        assertThat(backend.associations())
+    private static void assertEstablished(IpsecBackend backend) throws IOException {
+        assertThat(backend.listSas())
                 .singleElement()
                 .returns(IkeSa.State.ESTABLISHED, IkeSa::state)
-                .satisfies(association -> assertThat(association.children()).hasSize(1));
+                .satisfies(ikeSa -> assertThat(ikeSa.children()).hasSize(1));
     }
 
     private static void assertConnecting(IpsecBackend backend) throws IOException {
-        assertThat(backend.associations())
+        assertThat(backend.listSas())
                 .singleElement()
                 .returns(IkeSa.State.CONNECTING, IkeSa::state)
                 .returns(Duration.ZERO, IkeSa::age)
                 .returns(List.of(), IkeSa::children);
     }
 
-    private static boolean noneStands(IpsecBackend backend) throws IOException {
-        return backend.associations().stream()
-                .allMatch(association -> association.state() != IkeSa.State.ESTABLISHED);
+    private static boolean noneEstablished(IpsecBackend backend) throws IOException {
+        return backend.listSas().stream()
+                .allMatch(ikeSa -> ikeSa.state() != IkeSa.State.ESTABLISHED);
     }
 
     protected static void untilAsserted(ThrowingRunnable assertion) {

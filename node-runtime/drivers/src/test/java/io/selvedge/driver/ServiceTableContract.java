@@ -20,11 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Contract tests that every {@link ServiceTable} implementation must pass.
- */
+/** Contract tests that every {@link ServiceTable} implementation must pass. */
 public abstract class ServiceTableContract {
-    protected static final ServiceBaseConfig GROUND =
+    protected static final ServiceBaseConfig BASE_CONFIG =
             new ServiceBaseConfig(
                     cidrs("10.96.0.0/16", "10.100.0.0/24", "fd96::/112"),
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
@@ -32,79 +30,76 @@ public abstract class ServiceTableContract {
                     "cni0",
                     new TreeSet<>());
 
-    private static final Frontend TILL = tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
-    private static final Frontend DESK = tcp("fd96::6", "fd44:0:0:2::10");
+    private static final Frontend IPV4_FRONTEND = tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
+    private static final Frontend IPV6_FRONTEND = tcp("fd96::6", "fd44:0:0:2::10");
 
     protected abstract ServiceTable table();
 
-    /**
-     * Deletes part of the table's content, as another program might.
-     */
+    /** Deletes part of the table's content, as another program might. */
     protected abstract void tamper();
 
     @Test
-    void whenNothingChangedNothingIsDone() throws IOException {
-        assertThat(hold(TILL, DESK)).isPositive();
+    void doesNothingWhenFrontendsAreUnchanged() throws IOException {
+        assertThat(syncAll(IPV4_FRONTEND, IPV6_FRONTEND)).isPositive();
         assertThat(table().isUntouched()).isTrue();
-        assertThat(hold(TILL, DESK)).isZero();
-        assertThat(table().change(List.of(TILL), List.of(TILL))).isZero();
+        assertThat(syncAll(IPV4_FRONTEND, IPV6_FRONTEND)).isZero();
+        assertThat(table().change(List.of(IPV4_FRONTEND), List.of(IPV4_FRONTEND))).isZero();
     }
 
     @Test
-    void aChangeLeavesWhatHoldingAllWould() throws IOException {
+    void incrementalChangeMatchesFullSync() throws IOException {
         var many =
                 tcp(
                         "10.96.0.5",
                         IntStream.range(10, 50)
                                 .mapToObj(host -> "10.244.2." + host)
                                 .toArray(String[]::new));
-        hold(TILL, DESK);
-        assertThat(table().change(List.of(TILL, DESK), List.of(many))).isPositive();
+        syncAll(IPV4_FRONTEND, IPV6_FRONTEND);
+        assertThat(table().change(List.of(IPV4_FRONTEND, IPV6_FRONTEND), List.of(many)))
+                .isPositive();
         assertThat(table().isUntouched()).isTrue();
-        assertThat(hold(many)).isZero();
+        assertThat(syncAll(many)).isZero();
     }
 
     @Test
-    void whatAnotherTookIsNoticedAndPutBack() throws IOException {
-        hold(TILL, DESK);
+    void detectsAndRepairsExternalDeletion() throws IOException {
+        syncAll(IPV4_FRONTEND, IPV6_FRONTEND);
         tamper();
         assertThat(table().isUntouched()).isFalse();
-        assertThatThrownBy(() -> table().change(List.of(TILL), List.of()))
+        assertThatThrownBy(() -> table().change(List.of(IPV4_FRONTEND), List.of()))
                 .isInstanceOf(IOException.class);
-        assertThat(hold(TILL, DESK)).isPositive();
-        assertThat(hold(TILL, DESK)).isZero();
+        assertThat(syncAll(IPV4_FRONTEND, IPV6_FRONTEND)).isPositive();
+        assertThat(syncAll(IPV4_FRONTEND, IPV6_FRONTEND)).isZero();
     }
 
     @Test
-    void twoServicesOfOneAddressLeaveThatOfTheOneThatStays() throws IOException {
+    void keepsRemainingServiceWhenTwoShareAnAddress() throws IOException {
         var successor = tcp("10.96.0.5", "10.244.2.11", "10.244.2.12");
-        hold(TILL);
+        syncAll(IPV4_FRONTEND);
         assertThatThrownBy(() -> table().change(List.of(), List.of(successor)))
                 .isInstanceOf(IOException.class);
-        hold(TILL, successor);
-        assertThat(hold(successor)).isPositive();
+        syncAll(IPV4_FRONTEND, successor);
+        assertThat(syncAll(successor)).isPositive();
         assertThat(table().change(List.of(successor), List.of())).isPositive();
     }
 
     @Test
-    void allCanBeTakenAway() throws IOException {
-        hold(TILL);
+    void removeDeletesEverythingAndIsIdempotent() throws IOException {
+        syncAll(IPV4_FRONTEND);
         assertThat(table().remove()).isPositive();
         assertThat(table().remove()).isZero();
-        assertThat(table().rival()).isNull();
+        assertThat(table().conflictingProxy()).isNull();
     }
 
-    protected final int hold(Frontend... all) throws IOException {
-        return table().hold(GROUND, List.of(all)::forEach);
+    protected final int syncAll(Frontend... all) throws IOException {
+        return table().sync(BASE_CONFIG, List.of(all)::forEach);
     }
 
     protected static Frontend tcp(String address, String... backends) {
         return frontend(Frontend.Kind.CLUSTER_IP, address, Frontend.Protocol.TCP, 80, 0, backends);
     }
 
-    /**
-     * Returns a frontend whose backends listen on port 8080.
-     */
+    /** Returns a frontend whose backends listen on port 8080. */
     protected static Frontend frontend(
             Frontend.Kind kind,
             String address,
@@ -122,7 +117,7 @@ public abstract class ServiceTableContract {
                 all.stream()
                         .filter(each ->
                                 kind == Frontend.Kind.CLUSTER_IP
-                                        && GROUND.pods().stream()
+                                        && BASE_CONFIG.pods().stream()
                                                 .anyMatch(own -> own.contains(each)))
                         .toList());
     }

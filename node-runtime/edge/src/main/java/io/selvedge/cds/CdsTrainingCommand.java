@@ -22,7 +22,7 @@ import io.selvedge.dns.message.Question;
 import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.membership.AkkaClusterManager;
@@ -75,28 +75,35 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A hidden command that the build runs to create the JVM's class data sharing (CDS) archive. It starts two nodes on loopback addresses, loads the classes that a node needs later, and exits. Nodes then map the archive instead of loading these classes from jars.
+ * A hidden command that the build runs to create the JVM's class data sharing (CDS) archive. It
+ * starts two nodes on loopback addresses, loads the classes that a node needs later, and exits.
+ * Nodes then map the archive instead of loading these classes from jars.
  */
 @Command(
         name = "cds-train",
         hidden = true,
-        description = "Load the classes for the JVM's class data sharing (CDS) archive. Used by" + " the build.",
+        description =
+                "Load the classes for the JVM's class data sharing (CDS) archive. Used by"
+                        + " the build.",
         footer = "  selvedge train --folder keys")
 public final class CdsTrainingCommand implements Callable<Integer> {
     /**
-     * The loopback address of the cloud node in the training run. The certificates generated for the run must be issued for this address and for {@link #EDGE}.
+     * The loopback address of the cloud node in the training run. The certificates generated for
+     * the run must be issued for this address and for {@link #EDGE}.
      */
     public static final IpAddress CLOUD = IpAddress.parse("127.0.78.1");
 
     public static final IpAddress EDGE = IpAddress.parse("127.0.78.2");
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Option(
             names = "--folder",
             required = true,
             paramLabel = "DIR",
-            description = "Directory with the keys and certificates that were generated for the" + " training run.")
-    private Path folder = Path.of("");
+            description =
+                    "Directory with the keys and certificates that were generated for the"
+                            + " training run.")
+    private Path directory = Path.of("");
 
     private final SecureRandom random = new SecureRandom();
     private final Instant now = Instant.now();
@@ -107,61 +114,69 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         var started = Instant.now();
         var config = EdgeSerializerConfig.of(ConfigFactory.load("fabric"));
         var fabric = ActorSystem.create(Behaviors.<Void>empty(), "fabric", config);
-        var place = place(CLOUD, port, ClusterSettings.CLOUD, Role.CLOUD);
+        var clusterSettings = clusterSettings(CLOUD, port, ClusterSettings.CLOUD, Role.CLOUD);
         var granted = new CompletableFuture<Boolean>();
         var provider = NodeAuthority.Provider.find().orElse(null);
         try (var authority =
                         provider == null
                                 ? null
-                                : provider.rehearse(
-                                        folder.resolve("authority"),
-                                        place,
+                                : provider.openForTraining(
+                                        directory.resolve("authority"),
+                                        clusterSettings,
                                         () -> granted.complete(true));
                 var cloud =
                         start(
-                                place,
-                                authority == null ? ClusterComponent.NONE : authority.tenant());
-                var edge = start(place(EDGE, port, "site", Role.EDGE), ClusterComponent.NONE);
-                var _ = new KernelMonitor(new Commands(List.of()), Set.of())) {
-            await(cloud);
-            await(edge);
+                                clusterSettings,
+                                authority == null ? ClusterComponent.NONE : authority.component());
+                var edge =
+                        start(
+                                clusterSettings(EDGE, port, "site", Role.EDGE),
+                                ClusterComponent.NONE);
+                var _ = new KernelMonitor(new CommandRunner(List.of()), Set.of())) {
+            awaitClusterUp(cloud);
+            awaitClusterUp(edge);
             if (authority != null) {
-                granted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+                granted.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
                 authority.answer("GET /v1/status");
             }
             // A node loads most of these classes within its first minute.
-            ClassPreloader.loadWith(
-                    Node.class, Commands.class, View.class, ViciClient.class, DnsServer.class);
+            ClassPreloader.loadJarsOf(
+                    Node.class, CommandRunner.class, View.class, ViciClient.class, DnsServer.class);
             resolve(port);
-            rehearse();
-            act(fabric);
+            exerciseReplication();
+            exerciseActors(fabric);
             System.out.printf(
-                    "training run finished after %d ms%n", Duration.between(started, Instant.now()).toMillis());
+                    "training run finished after %d ms%n",
+                    Duration.between(started, Instant.now()).toMillis());
         } finally {
             fabric.terminate();
         }
         return 0;
     }
 
-    private ClusterSettings place(IpAddress address, int port, String dataCenter, Role role)
-            throws IOException {
-        var stores = TlsStores.in(folder.resolve(role.toString()));
+    private ClusterSettings clusterSettings(
+            IpAddress address, int port, String dataCenter, Role role) throws IOException {
+        var stores = TlsStores.in(directory.resolve(role.toString()));
         var roles = new TreeSet<>(List.of(role));
         return new ClusterSettings(address, port, dataCenter, roles, stores);
     }
 
-    private static AkkaClusterManager start(ClusterSettings place, ClusterComponent tenant) {
-        var plane = AkkaClusterManager.start(place, ClusterTimings.defaults(), () -> true, tenant);
-        plane.update(List.of(CLOUD));
-        return plane;
+    private static AkkaClusterManager start(
+            ClusterSettings clusterSettings, ClusterComponent component) {
+        var cluster =
+                AkkaClusterManager.start(
+                        clusterSettings, ClusterTimings.defaults(), () -> true, component);
+        cluster.update(List.of(CLOUD));
+        return cluster;
     }
 
-    private static void await(AkkaClusterManager plane) throws IOException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (plane.members().stream().filter(member -> member.status().equals("Up")).count()
+    private static void awaitClusterUp(AkkaClusterManager cluster) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (cluster.members().stream().filter(member -> member.status().equals("Up")).count()
                 < 2) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("timed out waiting for the two loopback nodes to form an Akka cluster");
+                throw new IOException(
+                        "timed out waiting for the two loopback nodes to form an Akka cluster");
             }
             // Poll, because cluster membership offers no signal to wait for.
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
@@ -169,9 +184,10 @@ public final class CdsTrainingCommand implements Callable<Integer> {
     }
 
     /**
-     * Exercises the code for signing, parsing and gossiping records and for JSON, without any peers.
+     * Exercises the code for signing, parsing and gossiping records and for JSON, without any
+     * peers.
      */
-    private void rehearse() throws IOException {
+    private void exerciseReplication() throws IOException {
         var keys = RecordKeys.generate(random);
         var self = new Subject("cds-train", "edge");
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
@@ -179,7 +195,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         var record = signer.sign(self, new Scope.Fabric(), new Version(0, 1), endpoint);
         var node =
                 new RecordReplica(
-                        new RecordReplica.Self(self, signer, keys.recordKey()),
+                        new RecordReplica.Identity(self, signer, keys.recordKey()),
                         new RecordSet(),
                         new Version(1, 0),
                         new RecordVerifier(),
@@ -190,7 +206,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
     }
 
     /**
-     * Starts a DNS server and sends it one query that it answers locally and one that fails upstream.
+     * Starts a DNS server and sends it one query that it answers locally and one that fails
+     * upstream.
      */
     private void resolve(int port) throws IOException {
         var self = new Subject("cds-train", "edge");
@@ -207,7 +224,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                         Map.of());
         var at = new InetSocketAddress(EDGE.toInetAddress(), port + 1);
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 0, List.of(CLOUD));
-        var resolve =
+        var resolveSettings =
                 new ResolveSettings(
                         zones,
                         Map.of(
@@ -217,24 +234,27 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                         false,
                         0,
                         0);
-        var listens = new CompletableFuture<DnsServer.Condition>();
+        var listens = new CompletableFuture<DnsServer.Status>();
         try (var server =
                         new DnsServer(
                                 new DnsServer.Settings(
-                                        resolve, folder.resolve("resolv.conf"), true, PATIENCE),
+                                        resolveSettings,
+                                        directory.resolve("resolv.conf"),
+                                        true,
+                                        TIMEOUT),
                                 facts,
                                 (_, condition) -> listens.complete(condition));
                 var socket = new DatagramSocket(new InetSocketAddress(CLOUD.toInetAddress(), 0))) {
-            server.serve(facts, Set.of(new DnsServer.Door(at, false)));
-            socket.setSoTimeout((int) PATIENCE.toMillis());
+            server.serve(facts, Set.of(new DnsServer.ListenEndpoint(at, false)));
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             for (var name :
-                    listens.join().closed().isEmpty()
+                    listens.join().bindErrors().isEmpty()
                             ? List.of(zones.domain(), DomainName.ROOT)
                             : List.<DomainName>of()) {
                 var query =
                         DnsQuery.write(
                                 1,
-                                new DnsQuery.Asked(new Question(name, DnsType.A), false, false),
+                                new DnsQuery.Request(new Question(name, DnsType.A), false, false),
                                 true);
                 socket.send(new DatagramPacket(query, query.length, at));
                 socket.receive(new DatagramPacket(query, query.length));
@@ -243,49 +263,50 @@ public final class CdsTrainingCommand implements Callable<Integer> {
     }
 
     /**
-     * Exercises the code that the node agent's actors use: supervision with backoff, timers, child processes and virtual threads.
+     * Exercises the code that the node agent's actors use: supervision with backoff, timers, child
+     * processes and virtual threads.
      */
-    private static void act(ActorSystem<?> fabric) throws IOException {
-        var acted = new CompletableFuture<String>();
-        var again =
+    private static void exerciseActors(ActorSystem<?> fabric) throws IOException {
+        var done = new CompletableFuture<String>();
+        var restart =
                 SupervisorStrategy.restartWithBackoff(
                         Duration.ofMillis(1), Duration.ofMillis(10), 0.2);
         var part =
                 Behaviors.<String>setup(context ->
-                        Behaviors.withTimers(timers -> new Part(context, timers, acted)));
+                        Behaviors.withTimers(timers -> new TrainingActor(context, timers, done)));
         fabric.systemActorOf(
-                Behaviors.supervise(part).onFailure(again),
+                Behaviors.supervise(part).onFailure(restart),
                 "part",
                 DispatcherSelector.fromConfig("selvedge.blocking"));
-        acted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        done.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
-    private static final class Part extends AbstractBehavior<String> {
-        private final CompletableFuture<String> acted;
+    private static final class TrainingActor extends AbstractBehavior<String> {
+        private final CompletableFuture<String> done;
 
-        Part(
+        TrainingActor(
                 ActorContext<String> context,
                 TimerScheduler<String> timers,
-                CompletableFuture<String> acted) {
+                CompletableFuture<String> done) {
             super(context);
-            this.acted = acted;
+            this.done = done;
             timers.startTimerWithFixedDelay("act", Duration.ofMillis(1));
         }
 
         @Override
         public Receive<String> createReceive() {
             return newReceiveBuilder()
-                    .onMessage(String.class, _ -> onAct())
+                    .onMessage(String.class, _ -> onTick())
                     .onSignal(PreRestart.class, _ -> this)
                     .onSignal(PostStop.class, _ -> this)
                     .build();
         }
 
-        private Behavior<String> onAct() throws IOException, InterruptedException {
-            try (var said =
+        private Behavior<String> onTick() throws IOException, InterruptedException {
+            try (var output =
                     new ProcessBuilder("echo").start().inputReader(StandardCharsets.UTF_8)) {
-                var line = Objects.requireNonNull(said.readLine());
-                Thread.ofVirtual().name("waits").start(() -> acted.complete(line)).join();
+                var line = Objects.requireNonNull(output.readLine());
+                Thread.ofVirtual().name("waits").start(() -> done.complete(line)).join();
             }
             return Behaviors.stopped();
         }

@@ -17,17 +17,21 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * Loads every Selvedge class in the given jars and links its lambdas, so that the JVM's class data sharing (CDS) archive includes them. A single class that is missing from the archive makes the JVM open every jar.
+ * Loads every Selvedge class in the given jars and links its lambdas, so that the JVM's class data
+ * sharing (CDS) archive includes them. A single class that is missing from the archive makes the
+ * JVM open every jar.
  */
 public final class ClassPreloader {
     private ClassPreloader() {}
 
     /**
-     * Loads all Selvedge classes from the jars that contain the given classes. Class directories are skipped, because CDS cannot archive them.
-     * @param each one class from each jar
+     * Loads all Selvedge classes from the jars that contain the given classes. Class directories
+     * are skipped, because CDS cannot archive them.
+     *
+     * @param anchors one class from each jar
      */
-    public static void loadWith(Class<?>... each) throws IOException {
-        for (var from : each) {
+    public static void loadJarsOf(Class<?>... anchors) throws IOException {
+        for (var from : anchors) {
             var jar = from.getProtectionDomain().getCodeSource().getLocation().getPath();
             if (jar.endsWith(".jar")) {
                 try (var zip = new ZipFile(jar)) {
@@ -43,16 +47,17 @@ public final class ClassPreloader {
     private static void load(String file) {
         var name = file.substring(0, file.length() - ".class".length()).replace('/', '.');
         try {
-            makeLambdas(Class.forName(name, false, ClassPreloader.class.getClassLoader()));
-        } catch (Throwable ofTheCloud) {
+            linkLambdas(Class.forName(name, false, ClassPreloader.class.getClassLoader()));
+        } catch (Throwable missingDependency) {
             // The class depends on a cloud-only library that is not on the class path.
         }
     }
 
     /**
-     * Links all lambdas of a class. CDS archives a lambda only if it was created, once per call site, while its outermost class was linked.
+     * Links all lambdas of a class. CDS archives a lambda only if it was created, once per call
+     * site, while its outermost class was linked.
      */
-    private static void makeLambdas(Class<?> type) throws Throwable {
+    private static void linkLambdas(Class<?> type) throws Throwable {
         var _ = type.getNestHost().getDeclaredConstructors();
         var file = type.getName().substring(type.getPackageName().length() + 1) + ".class";
         try (var in = Objects.requireNonNull(type.getResourceAsStream(file))) {
@@ -60,23 +65,23 @@ public final class ClassPreloader {
             for (var method : ClassFile.of().parse(in.readAllBytes()).methods()) {
                 for (var step : method.code().map(CodeModel::elementList).orElse(List.of())) {
                     if (step instanceof InvokeDynamicInstruction call) {
-                        make(call.invokedynamic().asSymbol(), lookup);
+                        linkLambda(call.invokedynamic().asSymbol(), lookup);
                     }
                 }
             }
         }
     }
 
-    private static void make(DynamicCallSiteDesc call, Lookup lookup) throws Throwable {
+    private static void linkLambda(DynamicCallSiteDesc call, Lookup lookup) throws Throwable {
         var factory = call.bootstrapMethod();
         if (factory instanceof DirectMethodHandleDesc named
                 && named.methodName().equals("metafactory")) {
-            var with = new ArrayList<Object>(List.of(lookup, call.invocationName()));
-            with.add(call.invocationType().resolveConstantDesc(lookup));
-            for (var each : call.bootstrapArgs()) {
-                with.add(each.resolveConstantDesc(lookup));
+            var arguments = new ArrayList<Object>(List.of(lookup, call.invocationName()));
+            arguments.add(call.invocationType().resolveConstantDesc(lookup));
+            for (var argument : call.bootstrapArgs()) {
+                arguments.add(argument.resolveConstantDesc(lookup));
             }
-            factory.resolveConstantDesc(lookup).invokeWithArguments(with);
+            factory.resolveConstantDesc(lookup).invokeWithArguments(arguments);
         }
     }
 }

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * An invitation that lets one host join a specific fabric as a specific node. It is passed around as a single secret token, and the first host that presents the token becomes the node. All components except the node name, the expiry time and the secret make up the {@link JoinEndpoint}.
+ * An invitation that lets one host join a specific fabric as a specific node. It is passed around
+ * as a single secret token, and the first host that presents the token becomes the node. All
+ * components except the node name, the expiry time and the secret make up the {@link JoinEndpoint}.
  */
 public record Invitation(
         String node,
         String fabric,
-        List<String> askAt,
-        Bytes server,
-        Instant until,
+        List<String> addresses,
+        Bytes serverFingerprint,
+        Instant expiresAt,
         RecordKey root,
         RecordKey authority,
         Bytes ca,
@@ -28,41 +30,45 @@ public record Invitation(
     private static final String PREFIX = "selvedge-join-";
 
     public Invitation {
-        askAt = List.copyOf(askAt);
+        addresses = List.copyOf(addresses);
     }
 
     /**
-     * Parses a {@link #token}. Whitespace, such as line breaks inserted by a terminal or an email client, is ignored.
+     * Parses a {@link #token}. Whitespace, such as line breaks inserted by a terminal or an email
+     * client, is ignored.
+     *
      * @throws IllegalArgumentException if the token is malformed or is not for a specific node
      */
     public static Invitation parse(String token) {
         if (read(token, fields -> fields.has("server") && !fields.has("node"))) {
             throw new IllegalArgumentException(
-                    "this invitation is not for a specific node: pass a Kubernetes" + " service account token with --token-file");
+                    "this invitation is not for a specific node: pass a Kubernetes"
+                            + " service account token with --token-file");
         }
         return read(
                 token,
                 fields ->
                         JoinEndpoint.of(fields)
-                                .inviting(
+                                .invitationFor(
                                         fields.text("node"),
                                         fields.instant("until"),
                                         fields.bytes("secret")));
     }
 
-    static <T> T read(String token, Function<Fields, T> as) {
-        var whole = token.replaceAll("\\s", "");
+    static <T> T read(String token, Function<JoinFields, T> parser) {
+        var compact = token.replaceAll("\\s", "");
         try {
-            if (!whole.startsWith(PREFIX)) {
+            if (!compact.startsWith(PREFIX)) {
                 throw new IllegalArgumentException("it does not start with " + PREFIX);
             }
-            byte[] text = Base64.getUrlDecoder().decode(whole.substring(PREFIX.length()));
-            return as.apply(Fields.parse(new String(text, StandardCharsets.UTF_8)));
-        } catch (IllegalArgumentException wrong) {
+            byte[] text = Base64.getUrlDecoder().decode(compact.substring(PREFIX.length()));
+            return parser.apply(JoinFields.parse(new String(text, StandardCharsets.UTF_8)));
+        } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
-                    ("the invitation is incomplete or invalid (%s): copy the entire" + " token that 'selvedge invite' printed")
-                            .formatted(wrong.getMessage()),
-                    wrong);
+                    ("the invitation is incomplete or invalid (%s): copy the entire"
+                                    + " token that 'selvedge invite' printed")
+                            .formatted(invalid.getMessage()),
+                    invalid);
         }
     }
 
@@ -70,12 +76,15 @@ public record Invitation(
      * Encodes the invitation as a token that consists of letters, digits, {@code -} and {@code _}.
      */
     public String token() {
-        var entrance = new JoinEndpoint(fabric, askAt, server, root, authority, ca);
-        return written(
-                entrance.fields().with("node", node).with("until", until).with("secret", secret));
+        var endpoint = new JoinEndpoint(fabric, addresses, serverFingerprint, root, authority, ca);
+        return encode(
+                endpoint.fields()
+                        .with("node", node)
+                        .with("until", expiresAt)
+                        .with("secret", secret));
     }
 
-    static String written(Fields fields) {
+    static String encode(JoinFields fields) {
         return PREFIX
                 + Base64.getUrlEncoder()
                         .withoutPadding()
@@ -83,7 +92,8 @@ public record Invitation(
     }
 
     /**
-     * Returns the fingerprint of the key that a node uses for IKE and TLS: the SHA-256 hash of its SubjectPublicKeyInfo.
+     * Returns the fingerprint of the key that a node uses for IKE and TLS: the SHA-256 hash of its
+     * SubjectPublicKeyInfo.
      */
     public static Bytes fingerprint(IkeKey key) {
         return Sha256.of(key.spki());
@@ -91,6 +101,6 @@ public record Invitation(
 
     @Override
     public String toString() {
-        return "Invitation[%s of %s, until %s]".formatted(node, fabric, until);
+        return "Invitation[%s of %s, until %s]".formatted(node, fabric, expiresAt);
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.join;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.disk.SecretFolder;
+import io.selvedge.disk.SecretDirectory;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.CertificateRequest;
@@ -15,86 +15,88 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 
 /**
- * Enrolls this host as the node that an invitation names. An interrupted join can be repeated and resumes with the same keys, until {@link #settle} is called.
- * @param folder the enrollment directory to create; it must not exist yet
+ * Enrolls this host as the node that an invitation names. An interrupted join can be repeated and
+ * resumes with the same keys, until {@link #complete} is called.
+ *
+ * @param directory the enrollment directory to create; it must not exist yet
  * @param clock this host's clock
  */
-public record InvitationJoin(Invitation invitation, Path folder, InstantSource clock) {
-    /**
-     * The name of the marker file that records for which invitation the keys were generated.
-     */
-    private static final String MARK = "invitation";
+public record InvitationJoin(Invitation invitation, Path directory, InstantSource clock) {
+    /** The name of the marker file that records for which invitation the keys were generated. */
+    private static final String MARKER_FILE = "invitation";
 
-    private static final int MARK_MAX = 1_024;
+    private static final int MARKER_SIZE_MAX = 1_024;
 
-    public InvitationJoin(Invitation invitation, Path folder) {
-        this(invitation, folder, InstantSource.system());
+    public InvitationJoin(Invitation invitation, Path directory) {
+        this(invitation, directory, InstantSource.system());
     }
 
-    /**
-     * Joins the fabric, writes the enrollment directory, and returns the node's grant.
-     */
+    /** Joins the fabric, writes the enrollment directory, and returns the node's grant. */
     public NodeGrant join() throws IOException {
-        return join(JoinClient.JOIN, begin(MARK, mark()));
+        return join(JoinClient.JOIN, prepare(MARKER_FILE, marker()));
     }
 
-    NodeGrant join(String path, NodeFolder node) throws IOException {
+    NodeGrant join(String path, EnrollmentDirectory node) throws IOException {
         var request =
                 new JoinRequest(
                         invitation.node(),
                         invitation.secret(),
                         node.record().recordKey(),
                         CertificateRequest.make(invitation.fabric(), invitation.node(), node.ike()),
-                        node.possession(invitation.authority()));
+                        node.provePossession(invitation.authority()));
         try (var client = new JoinClient(invitation)) {
-            var answer = JoinAnswer.parse(client.ask(path, request));
-            answer.requireStarted(clock.instant());
-            var grant = answer.proven(invitation, node.record().recordKey(), node.ike().ikeKey());
+            var answer = JoinResponse.parse(client.post(path, request));
+            answer.requireValidAt(clock.instant());
+            var grant = answer.verify(invitation, node.record().recordKey(), node.ike().ikeKey());
             node.fill(
                     answer.certificate(), answer.authority(), invitation.root(), answer.records());
             node.files().finish();
-            thank(client, request);
+            confirm(client, request);
             return grant;
         }
     }
 
     /**
-     * Returns whether this invitation has already produced the enrollment directory, and {@link #settle} has not been called since.
+     * Returns whether this invitation has already produced the enrollment directory, and {@link
+     * #complete} has not been called since.
      */
-    public boolean isFulfilled() throws IOException {
-        var mark = folder.resolve(MARK);
-        return Files.exists(mark) && BoundedFile.text(mark, MARK_MAX).equals(mark());
+    public boolean isJoined() throws IOException {
+        var marker = directory.resolve(MARKER_FILE);
+        return Files.exists(marker) && BoundedFile.text(marker, MARKER_SIZE_MAX).equals(marker());
     }
 
     /**
-     * Marks the host's setup as complete, so that the join can no longer be resumed with the same invitation.
+     * Marks the host's setup as complete, so that the join can no longer be resumed with the same
+     * invitation.
      */
-    public void settle() throws IOException {
-        AtomicFile.delete(folder.resolve(MARK));
+    public void complete() throws IOException {
+        AtomicFile.delete(directory.resolve(MARKER_FILE));
     }
 
-    private String mark() {
+    private String marker() {
         return Sha256.of(invitation.secret()).hex();
     }
 
     /**
-     * Prepares the enrollment directory. Existing keys are reused only if the marker file has the given content, so a different invitation gets new keys.
+     * Prepares the enrollment directory. Existing keys are reused only if the marker file has the
+     * given content, so a different invitation gets new keys.
      */
-    NodeFolder begin(String file, String mark) throws IOException {
-        var files = SecretFolder.begin(folder);
-        if (!files.text(file, "").equals(mark)) {
-            NodeFolder.forgetKeys(files);
-            files.put(file, mark);
+    EnrollmentDirectory prepare(String file, String marker) throws IOException {
+        var files = SecretDirectory.begin(directory);
+        if (!files.text(file, "").equals(marker)) {
+            EnrollmentDirectory.discardKeys(files);
+            files.put(file, marker);
         }
-        return NodeFolder.begin(folder, new SecureRandom());
+        return EnrollmentDirectory.prepare(directory, new SecureRandom());
     }
 
     /**
-     * Confirms the join, so that the inviting command can stop waiting. If the confirmation is lost, the invitation expires by itself.
+     * Confirms the join, so that the inviting command can stop waiting. If the confirmation is
+     * lost, the invitation expires by itself.
      */
-    private static void thank(JoinClient client, JoinRequest request) {
+    private static void confirm(JoinClient client, JoinRequest request) {
         try {
-            client.ask(JoinClient.JOINED, request);
+            client.post(JoinClient.JOINED, request);
         } catch (IOException lost) {
             // The node is fully enrolled, so the join has succeeded.
         }

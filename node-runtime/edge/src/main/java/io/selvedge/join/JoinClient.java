@@ -16,38 +16,35 @@ import java.util.ArrayList;
 import javax.net.ssl.SSLParameters;
 
 /**
- * An HTTPS client that sends join requests to the inviting cloud node. It tries the addresses in the invitation in order.
+ * An HTTPS client that sends join requests to the inviting cloud node. It tries the addresses in
+ * the invitation in order.
  */
 public final class JoinClient implements AutoCloseable {
     /**
-     * The path for join requests. After storing the response, the node confirms the join at {@link #JOINED}.
+     * The path for join requests. After storing the response, the node confirms the join at {@link
+     * #JOINED}.
      */
     public static final String JOIN = "/v1/join";
 
     public static final String JOINED = "/v1/joined";
 
-    /**
-     * The path for join requests whose secret is a Kubernetes service account token.
-     */
+    /** The path for join requests whose secret is a Kubernetes service account token. */
     public static final String BY_TOKEN = "/v1/join-by-token";
 
     /**
-     * The HTTP header with the fingerprint of the CA that the host expects. It prevents an invitation from being used up for a response that the host would reject.
+     * The HTTP header with the fingerprint of the CA that the host expects. It prevents an
+     * invitation from being used up for a response that the host would reject.
      */
-    public static final String CA = "Selvedge-Ca";
+    public static final String CA_HEADER = "Selvedge-Ca";
 
-    private static final Duration CONNECT = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
-    /**
-     * The response timeout, which is longer than the authority needs to issue a grant.
-     */
-    private static final Duration ANSWER = Duration.ofMinutes(2);
+    /** The response timeout, which is longer than the authority needs to issue a grant. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
 
     private static final int OK = 200;
 
-    /**
-     * The HTTP status with which the server reports a temporary failure.
-     */
+    /** The HTTP status with which the server reports a temporary failure. */
     private static final int UNAVAILABLE = 503;
 
     private final Invitation invitation;
@@ -57,41 +54,45 @@ public final class JoinClient implements AutoCloseable {
         this.invitation = invitation;
         this.client =
                 HttpClient.newBuilder()
-                        .sslContext(PinnedServer.context(invitation.server()))
+                        .sslContext(PinnedKeyTrustManager.context(invitation.serverFingerprint()))
                         .sslParameters(new SSLParameters(null, new String[] {"TLSv1.3"}))
-                        .connectTimeout(CONNECT)
+                        .connectTimeout(CONNECT_TIMEOUT)
                         .version(HttpClient.Version.HTTP_1_1)
                         .build();
     }
 
     /**
      * Sends a request and returns the response body.
-     * @throws JoinRefused if the server rejects the request
+     *
+     * @throws JoinRejectedException if the server rejects the request
      */
-    String ask(String path, JoinRequest request) throws IOException {
-        var silent = new ArrayList<String>();
-        for (var address : invitation.askAt()) {
-            HttpResponse<String> answer;
+    String post(String path, JoinRequest request) throws IOException {
+        var failures = new ArrayList<String>();
+        for (var address : invitation.addresses()) {
+            HttpResponse<String> response;
             try {
-                answer = send(address, path, request);
+                response = send(address, path, request);
             } catch (InterruptedIOException stopped) {
                 throw stopped;
             } catch (IOException unreached) {
-                silent.add(address + ": " + reason(unreached));
+                failures.add(address + ": " + reason(unreached));
                 continue;
             }
-            return body(answer);
+            return body(response);
         }
         throw new ConnectException(
-                ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge" + " invite' is still running on the cloud node or that token joins" + " are enabled, and that this host can reach its port; then run the" + " command again")
-                        .formatted(invitation.node(), String.join("; ", silent)));
+                ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge"
+                                + " invite' is still running on the cloud node or that token joins"
+                                + " are enabled, and that this host can reach its port; then run the"
+                                + " command again")
+                        .formatted(invitation.node(), String.join("; ", failures)));
     }
 
-    private static String body(HttpResponse<String> answer) throws IOException {
-        return switch (answer.statusCode()) {
-            case OK -> answer.body();
-            case UNAVAILABLE -> throw new IOException(answer.body().strip());
-            default -> throw new JoinRefused(answer.body().strip());
+    private static String body(HttpResponse<String> response) throws IOException {
+        return switch (response.statusCode()) {
+            case OK -> response.body();
+            case UNAVAILABLE -> throw new IOException(response.body().strip());
+            default -> throw new JoinRejectedException(response.body().strip());
         };
     }
 
@@ -102,18 +103,20 @@ public final class JoinClient implements AutoCloseable {
 
     private HttpResponse<String> send(String address, String path, JoinRequest request)
             throws IOException {
-        var question =
+        var httpRequest =
                 HttpRequest.newBuilder(URI.create("https://" + address + path))
-                        .timeout(ANSWER)
-                        .header(CA, invitation.ca().hex())
+                        .timeout(RESPONSE_TIMEOUT)
+                        .header(CA_HEADER, invitation.ca().hex())
                         .POST(BodyPublishers.ofString(request.text()))
                         .build();
         try {
             return client.send(
-                    question, BodyHandlers.limiting(BodyHandlers.ofString(), JoinAnswer.SIZE_MAX));
+                    httpRequest,
+                    BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("the join was interrupted: run the command again to resume");
+            throw new InterruptedIOException(
+                    "the join was interrupted: run the command again to resume");
         }
     }
 

@@ -8,32 +8,33 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * The addresses at which hosts can join a fabric, and the public keys by which they authenticate that fabric. Contains no secrets.
- * @param askAt the addresses of the join server, as {@code host:port}
- * @param server the SHA-256 hash of the join server's public key; the key is pinned because every node has a certificate from the fabric's CA
+ * The addresses at which hosts can join a fabric, and the public keys by which they authenticate
+ * that fabric. Contains no secrets.
+ *
+ * @param addresses the addresses of the join server, as {@code host:port}
+ * @param serverFingerprint the SHA-256 hash of the join server's public key; the key is pinned
+ *     because every node has a certificate from the fabric's CA
  * @param root the fabric's root key, which determines the trusted authorities
  * @param authority the key of the authority to which a node proves possession of its keys
  * @param ca the SHA-256 hash of the fabric's CA certificate
  */
 public record JoinEndpoint(
         String fabric,
-        List<String> askAt,
-        Bytes server,
+        List<String> addresses,
+        Bytes serverFingerprint,
         RecordKey root,
         RecordKey authority,
         Bytes ca) {
     public JoinEndpoint {
-        askAt = List.copyOf(askAt);
+        addresses = List.copyOf(addresses);
     }
 
-    /**
-     * Parses the format of {@link #text}, or extracts the endpoint from an invitation token.
-     */
+    /** Parses the format of {@link #text}, or extracts the endpoint from an invitation token. */
     public static JoinEndpoint parse(String text) {
         return Invitation.read(text, JoinEndpoint::of);
     }
 
-    static JoinEndpoint of(Fields fields) {
+    static JoinEndpoint of(JoinFields fields) {
         return new JoinEndpoint(
                 fields.text("fabric"),
                 List.of(fields.text("ask").split(",")),
@@ -43,25 +44,22 @@ public record JoinEndpoint(
                 fields.bytes("ca"));
     }
 
-    /**
-     * Encodes the endpoint as a token in the same format as an invitation.
-     */
+    /** Encodes the endpoint as a token in the same format as an invitation. */
     public String text() {
-        return Invitation.written(fields());
+        return Invitation.encode(fields());
     }
 
-    /**
-     * Returns an invitation to this endpoint for the given node, expiry time and secret.
-     */
-    public Invitation inviting(String node, Instant until, Bytes secret) {
-        return new Invitation(node, fabric, askAt, server, until, root, authority, ca, secret);
+    /** Returns an invitation to this endpoint for the given node, expiry time and secret. */
+    public Invitation invitationFor(String node, Instant expiresAt, Bytes secret) {
+        return new Invitation(
+                node, fabric, addresses, serverFingerprint, expiresAt, root, authority, ca, secret);
     }
 
-    Fields fields() {
-        return Fields.none()
+    JoinFields fields() {
+        return JoinFields.empty()
                 .with("fabric", fabric)
-                .with("ask", String.join(",", askAt))
-                .with("server", server)
+                .with("ask", String.join(",", addresses))
+                .with("server", serverFingerprint)
                 .with("root", root.bytes())
                 .with("authority", authority.bytes())
                 .with("ca", ca);

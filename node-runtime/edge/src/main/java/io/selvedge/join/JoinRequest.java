@@ -7,9 +7,13 @@ import io.selvedge.model.RecordKey;
 import java.util.regex.Pattern;
 
 /**
- * The request with which a host joins a fabric. It contains the invitation's secret, the node's public keys and the proof that the node has the private keys. The request is idempotent.
- * @param certificateRequest a certificate signing request in the format of {@link io.selvedge.pki.CertificateRequest}
- * @param possession the proof, in the format of {@link io.selvedge.replication.record.ProofOfPossession}
+ * The request with which a host joins a fabric. It contains the invitation's secret, the node's
+ * public keys and the proof that the node has the private keys. The request is idempotent.
+ *
+ * @param certificateRequest a certificate signing request in the format of {@link
+ *     io.selvedge.pki.CertificateRequest}
+ * @param possession the proof, in the format of {@link
+ *     io.selvedge.replication.record.ProofOfPossession}
  */
 public record JoinRequest(
         String node,
@@ -17,14 +21,10 @@ public record JoinRequest(
         RecordKey recordKey,
         Bytes certificateRequest,
         Bytes possession) {
-    /**
-     * The maximum size of a request in bytes, which is several times the usual size.
-     */
+    /** The maximum size of a request in bytes, which is several times the usual size. */
     public static final int SIZE_MAX = 8 * 1024;
 
-    /**
-     * The pattern of valid node names, as in manifests. Node names are also used as file names.
-     */
+    /** The pattern of valid node names, as in manifests. Node names are also used as file names. */
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?");
 
     public JoinRequest {
@@ -35,10 +35,11 @@ public record JoinRequest(
 
     /**
      * Parses the format of {@link #text}.
+     *
      * @throws IllegalArgumentException if the text is malformed
      */
     public static JoinRequest parse(String text) {
-        var fields = Fields.parse(text);
+        var fields = JoinFields.parse(text);
         return new JoinRequest(
                 fields.text("node"),
                 fields.bytes("secret"),
@@ -48,7 +49,7 @@ public record JoinRequest(
     }
 
     public String text() {
-        return Fields.none()
+        return JoinFields.empty()
                 .with("node", node)
                 .with("secret", secret)
                 .with("record-key", recordKey.bytes())

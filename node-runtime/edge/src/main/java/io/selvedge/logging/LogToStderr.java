@@ -14,8 +14,12 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * Configures Logback to log to standard error, at the level set by {@code -Dselvedge.log} (default: WARN).
- * <p>Logback finds this class through the service loader. An XML configuration would load about 600 more classes on every node. A file given with {@code -Dlogback.configurationFile} replaces this configuration.
+ * Configures Logback to log to standard error, at the level set by {@code -Dselvedge.log} (default:
+ * WARN).
+ *
+ * <p>Logback finds this class through the service loader. An XML configuration would load about 600
+ * more classes on every node. A file given with {@code -Dlogback.configurationFile} replaces this
+ * configuration.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogToStderr extends ContextAwareBase implements Configurator {
@@ -31,7 +35,7 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
         simulated.start();
         context.addTurboFilter(simulated);
 
-        var line = new LogLine();
+        var line = new LogLineLayout();
         line.setContext(context);
         line.start();
         var encoder = new LayoutWrappingEncoder<ILoggingEvent>();

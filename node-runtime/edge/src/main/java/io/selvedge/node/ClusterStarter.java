@@ -3,7 +3,7 @@
 package io.selvedge.node;
 
 import akka.actor.typed.ActorRef;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.StalledConnections;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
@@ -16,19 +16,19 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
+import io.selvedge.node.cluster.AgentReachability;
 import io.selvedge.node.cluster.ClusterJoinGate;
-import io.selvedge.node.cluster.ReachedPeers;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.ChangeLog;
 import io.selvedge.node.diagnostics.DiagnosticsService;
-import io.selvedge.node.renewal.OwnCertificate;
-import io.selvedge.node.renewal.Renewal;
+import io.selvedge.node.renewal.CertificateRenewal;
+import io.selvedge.node.renewal.NodeCertificate;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.Backlog;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -52,108 +52,120 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the node's Akka cluster member once the node has its fabric address, and updates the seed nodes from the records.
- * <p>On a cloud node the authority runs in the Akka cluster, so the start is delayed until the journal can be opened. A failure of the Akka cluster does not affect the node agent.
+ * Starts the node's Akka cluster member once the node has its fabric address, and updates the seed
+ * nodes from the records.
+ *
+ * <p>On a cloud node the authority runs in the Akka cluster, so the start is delayed until the
+ * journal can be opened. A failure of the Akka cluster does not affect the node agent.
  */
 final class ClusterStarter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStarter.class);
     private static final Backoff BACKOFF =
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final Duration GLANCE = Duration.ofMillis(100);
-    private static final int FIRST_PROBES = 10;
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final int FIRST_PROBE_POLLS = 10;
 
     /**
-     * The maximum time to wait for the actor system at shutdown, so that the entities' last events still reach the journal.
+     * The maximum time to wait for the actor system at shutdown, so that the entities' last events
+     * still reach the journal.
      */
-    private static final Duration END_WITHIN = Duration.ofSeconds(5);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final NodeSettings settings;
     private final Identity identity;
-    private final StatusRegistry board;
-    private final BooleanSupplier busy;
-    private final ClusterJoinGate turn;
+    private final StatusRegistry statusRegistry;
+    private final BooleanSupplier overloaded;
+    private final ClusterJoinGate joinGate;
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
-    private final DiagnosticsService inquiry;
-    private final OwnCertificate certificate;
-    private volatile @Nullable AkkaClusterManager plane;
+    private final DiagnosticsService diagnostics;
+    private final NodeCertificate certificate;
+    private volatile @Nullable AkkaClusterManager clusterManager;
     private volatile @Nullable View latest;
-    private @Nullable Thread opening;
+    private @Nullable Thread startThread;
 
-    /**
-     * The component to run in the Akka cluster, or null until the cluster may start.
-     */
-    private @Nullable ClusterComponent tenant;
+    /** The component to run in the Akka cluster, or null until the cluster may start. */
+    private @Nullable ClusterComponent component;
 
     private volatile @Nullable NodeAuthority authority;
     private boolean closed;
 
     /**
      * Creates a starter that does nothing until the first {@link #update}.
-     * @param busy returns whether the host is overloaded, in which case tunnel setup has priority over joining
+     *
+     * @param overloaded returns whether the host is overloaded, in which case tunnel setup has
+     *     priority over joining
      */
     ClusterStarter(
             NodeSettings settings,
             Identity identity,
-            StatusRegistry board,
-            BooleanSupplier busy,
-            DiagnosticsService.Pods pods) {
+            StatusRegistry statusRegistry,
+            BooleanSupplier overloaded,
+            DiagnosticsService.EchoSender pods) {
         this.settings = settings;
         this.identity = identity;
-        this.board = board;
-        this.busy = busy;
-        this.turn = new ClusterJoinGate(busy, this::paths, PATIENCE);
-        this.inquiry =
+        this.statusRegistry = statusRegistry;
+        this.overloaded = overloaded;
+        this.joinGate = new ClusterJoinGate(overloaded, this::paths, TIMEOUT);
+        this.diagnostics =
                 new DiagnosticsService(
-                        board, changes, this::askNode, pods, this::absent, this::problems);
+                        statusRegistry,
+                        changes,
+                        this::queryNode,
+                        pods,
+                        this::absenceReason,
+                        this::problems);
         this.certificate =
-                new OwnCertificate(
-                        settings.enrolment(),
-                        key -> believed().trust().isUnlimited(key),
-                        board.faults());
-        certificate.watch();
+                new NodeCertificate(
+                        settings.enrollment(),
+                        key -> currentView().trust().isUnconstrained(key),
+                        statusRegistry.faults());
+        certificate.checkExpiry();
     }
 
     /**
-     * Returns the current peer paths. They are marked incomplete while more peers are expected, that is, while records are out of sync with gossip neighbors or a Community has members whose grants are unknown.
+     * Returns the current peer paths. They are marked incomplete while more peers are expected,
+     * that is, while records are out of sync with gossip neighbors or a Community has members whose
+     * grants are unknown.
      */
     private StatusRegistry.Paths paths() {
-        var view = believed();
+        var view = currentView();
         boolean known =
                 view.communities().entrySet().stream()
                         .filter(each -> view.isMember(identity.subject(), each.getKey()))
                         .allMatch(each ->
                                 view.members(each.getKey())
                                         .equals(each.getValue().payload().members()));
-        var paths = board.paths();
+        var paths = statusRegistry.paths();
         return new StatusRegistry.Paths(
-                paths.peers(), paths.complete() && known && board.fabric().inSync());
+                paths.peers(), paths.complete() && known && statusRegistry.replication().inSync());
     }
 
-    /**
-     * Returns the current view. Must not be called before the first {@link #update}.
-     */
-    private View believed() {
+    /** Returns the current view. Must not be called before the first {@link #update}. */
+    private View currentView() {
         return Objects.requireNonNull(latest);
     }
 
-    private String tell(IpAddress asker, String line) {
-        return line.startsWith(Renewal.START) ? certificate.take(line) : inquiry.tell(asker, line);
+    private String handleRemoteQuery(IpAddress sender, String line) {
+        return line.startsWith(CertificateRenewal.PREFIX)
+                ? certificate.install(line)
+                : diagnostics.answerRemote(sender, line);
     }
 
     private CompletionStage<String> deliver(IpAddress node, String renewal) {
         return node.equals(identity.grant().fabricAddress())
-                ? CompletableFuture.completedStage(certificate.take(renewal))
-                : askNode(node, renewal, PATIENCE);
+                ? CompletableFuture.completedStage(certificate.install(renewal))
+                : queryNode(node, renewal, TIMEOUT);
     }
 
     /**
-     * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka reconnects immediately. Does not block.
+     * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka
+     * reconnects immediately. Does not block.
      */
     void reconnect(Set<Subject> peers) {
         var view = latest;
-        if (view == null || plane == null) {
+        if (view == null || clusterManager == null) {
             return;
         }
         var addresses =
@@ -166,62 +178,65 @@ final class ClusterStarter implements AutoCloseable {
                 .name("reconnect")
                 .start(() -> {
                     try {
-                        new StalledConnections(new Commands(List.of()), settings.clusterPort())
-                                .end(addresses);
+                        new StalledConnections(new CommandRunner(List.of()), settings.clusterPort())
+                                .abort(addresses);
                     } catch (IOException failed) {
                         LOG.info(
-                                "failed to reset stalled connections to {}, so" + " reconnecting may take up to two minutes: {}",
+                                "failed to reset stalled connections to {}, so"
+                                        + " reconnecting may take up to two minutes: {}",
                                 addresses,
                                 failed.getMessage());
                     }
                 });
     }
 
-    /**
-     * Returns the Akka cluster manager, or null if the cluster has not started yet.
-     */
-    @Nullable AkkaClusterManager plane() {
-        return plane;
+    /** Returns the Akka cluster manager, or null if the cluster has not started yet. */
+    @Nullable AkkaClusterManager clusterManager() {
+        return clusterManager;
     }
 
     /**
-     * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects reports until the journal is open.
+     * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects
+     * reports until the journal is open.
      */
     @Nullable ReportSink reports() {
-        return identity.grant().roles().contains(Role.CLOUD) ? this::hand : null;
+        return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
     }
 
-    private CompletionStage<Receipt> hand(Subject node, ReportMessage.FromNode message) {
+    private CompletionStage<Receipt> submitReport(Subject node, ReportMessage.FromNode message) {
         var open = authority;
         if (open == null) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the authority's journal is not open yet"));
         }
-        return isGossipBehind() && busy.getAsBoolean()
+        return hasGossipBacklog() && overloaded.getAsBoolean()
                 ? CompletableFuture.failedFuture(
-                        new IllegalStateException("the host is overloaded, and the gossip backlog has" + " priority over reports"))
-                : open.reports().hand(node, message);
+                        new IllegalStateException(
+                                "the host is overloaded, and the gossip backlog has"
+                                        + " priority over reports"))
+                : open.reports().submit(node, message);
     }
 
-    private boolean isGossipBehind() {
-        var gossip = board.backlogs().get("gossip");
+    private boolean hasGossipBacklog() {
+        var gossip = statusRegistry.backlogs().get("gossip");
         return gossip != null && gossip.isLong();
     }
 
     /**
-     * Applies a new view, and starts the Akka cluster in the background on the first call. Never waits for the journal.
+     * Applies a new view, and starts the Akka cluster in the background on the first call. Never
+     * waits for the journal.
      */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
         latest = view;
-        changes.believe(view);
-        var running = plane;
+        changes.updateView(view);
+        var running = clusterManager;
         if (running != null) {
             updateSeeds(running, view);
-        } else if (tenant != null) {
-            start(tenant); // Retry, because the TLS key could not be read earlier.
-        } else if (opening == null) {
+        } else if (component != null) {
+            start(component); // Retry, because the TLS key could not be read earlier.
+        } else if (startThread == null) {
             boolean cloud = identity.grant().roles().contains(Role.CLOUD);
-            opening =
+            startThread =
                     Thread.ofVirtual()
                             .name("cluster-start")
                             .start(cloud ? () -> open(guardian) : this::join);
@@ -240,39 +255,41 @@ final class ClusterStarter implements AutoCloseable {
     private void join() {
         // Let the first health probes finish, because they take less time than starting the Akka
         // cluster.
-        for (int i = 0; i < FIRST_PROBES && board.health() == Health.UNKNOWN; i++) {
-            LockSupport.parkNanos(GLANCE.toNanos());
+        for (int i = 0; i < FIRST_PROBE_POLLS && statusRegistry.health() == Health.UNKNOWN; i++) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
-        turn.await();
+        joinGate.await();
         synchronized (this) {
             if (!closed) {
-                tenant = new RemoteQueryService(this::tell);
-                start(tenant);
+                component = new RemoteQueryService(this::handleRemoteQuery);
+                start(component);
             }
         }
     }
 
-    /**
-     * Opens the authority, retrying with backoff until its journal is available.
-     */
+    /** Opens the authority, retrying with backoff until its journal is available. */
     private void open(ActorRef<NodeGuardian.Message> guardian) {
         var provider = NodeAuthority.Provider.find().orElse(null);
         if (provider == null) {
             LOG.error(
-                    "this cloud node was started with an edge node's class path," + " which lacks the authority: run 'selvedge node install' again" + " and restart the node");
+                    "this cloud node was started with an edge node's class path,"
+                            + " which lacks the authority: run 'selvedge node install' again"
+                            + " and restart the node");
             return;
         }
         var backoff = BACKOFF;
-        var said = "";
+        var lastError = "";
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                begin(provider.open(settings, host(guardian)));
+                startWithAuthority(provider.open(settings, host(guardian)));
                 return;
-            } catch (IOException | RuntimeException refused) {
-                var why = String.valueOf(refused.getMessage());
-                if (!why.equals(said)) {
-                    LOG.error("cannot start the authority and the Akka cluster on this node yet: {}", why);
-                    said = why;
+            } catch (IOException | RuntimeException failed) {
+                var message = String.valueOf(failed.getMessage());
+                if (!message.equals(lastError)) {
+                    LOG.error(
+                            "cannot start the authority and the Akka cluster on this node yet: {}",
+                            message);
+                    lastError = message;
                 }
                 LockSupport.parkNanos(backoff.pause().toNanos());
                 backoff = backoff.doubled();
@@ -283,70 +300,77 @@ final class ClusterStarter implements AutoCloseable {
     private NodeAuthority.Host host(ActorRef<NodeGuardian.Message> guardian) {
         return new NodeAuthority.Host(
                 identity,
-                this::believed,
-                board.faults(),
+                this::currentView,
+                statusRegistry.faults(),
                 this::deliver,
-                this::seen,
-                inquiry::answer,
+                this::lastSeen,
+                diagnostics::answer,
                 changes::heard,
                 writer -> {
                     var answer = new CompletableFuture<List<SignedRecord>>();
-                    guardian.tell(new NodeGuardian.Give(writer, answer));
+                    guardian.tell(new NodeGuardian.GetRecords(writer, answer));
                     return answer;
                 },
                 records ->
-                        guardian.tell(new NodeGuardian.Happened(new NodeInput.Published(records))));
+                        guardian.tell(
+                                new NodeGuardian.InputReceived(
+                                        new NodeInput.RecordsPublished(records))));
     }
 
-    private Map<String, Instant> seen() {
+    private Map<String, Instant> lastSeen() {
         var now = Instant.now();
-        var seen = board.tunnels().provenAt(now, SteadyClock.nowMillis());
-        seen.put(identity.grant().name(), now);
-        return seen;
+        var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
+        lastSeen.put(identity.grant().name(), now);
+        return lastSeen;
     }
 
-    private synchronized void begin(NodeAuthority opened) {
+    private synchronized void startWithAuthority(NodeAuthority opened) {
         if (closed) {
             opened.close();
         } else {
             authority = opened;
-            tenant = opened.tenant().and(new RemoteQueryService(this::tell));
-            start(tenant);
+            component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
+            start(component);
         }
     }
 
-    private void start(ClusterComponent tenant) {
+    private void start(ClusterComponent component) {
         try {
-            var stores = TlsStores.in(settings.enrolment());
+            var stores = TlsStores.in(settings.enrollment());
             var started =
                     AkkaClusterManager.start(
                             ClusterSettings.of(identity.grant(), settings.clusterPort(), stores),
                             ClusterTimings.defaults(),
-                            new ReachedPeers(board),
-                            tenant);
-            plane = started;
-            board.watch(
+                            new AgentReachability(statusRegistry),
+                            component);
+            clusterManager = started;
+            statusRegistry.registerQueue(
                     "cluster-mailboxes",
-                    () -> new Backlog(started.mailboxes().waiting(), started.mailboxes().shed()));
+                    () -> new Backlog(started.mailboxes().queued(), started.mailboxes().dropped()));
             if (latest != null) {
                 updateSeeds(started, latest);
             }
         } catch (IOException unreadable) {
-            LOG.atError().setCause(unreadable).log("failed to start the Akka cluster because the TLS stores cannot be" + " read: enroll the node again");
+            LOG.atError()
+                    .setCause(unreadable)
+                    .log(
+                            "failed to start the Akka cluster because the TLS stores cannot be"
+                                    + " read: enroll the node again");
         }
     }
 
-    private CompletionStage<String> askNode(IpAddress node, String question, Duration patience) {
-        var running = plane;
+    private CompletionStage<String> queryNode(IpAddress node, String query, Duration timeout) {
+        var running = clusterManager;
         return running == null
                 ? CompletableFuture.failedStage(
-                        new IllegalStateException("the local node has not started its Akka cluster member yet"))
-                : running.ask(node, question, patience);
+                        new IllegalStateException(
+                                "the local node has not started its Akka cluster member yet"))
+                : running.query(node, query, timeout);
     }
 
-    private Optional<String> absent(String name) {
+    private Optional<String> absenceReason(String name) {
         var open = authority;
-        return open == null ? Optional.empty() : open.absent(name);
+        return open == null ? Optional.empty() : open.absenceReason(name);
     }
 
     private List<String> problems() {
@@ -354,28 +378,27 @@ final class ClusterStarter implements AutoCloseable {
         return open == null ? List.of() : open.problems();
     }
 
-    /**
-     * Returns the service that answers diagnostic queries involving several nodes.
-     */
-    DiagnosticsService inquiry() {
-        return inquiry;
+    /** Returns the service that answers diagnostic queries involving several nodes. */
+    DiagnosticsService diagnostics() {
+        return diagnostics;
     }
 
-    /**
-     * Passes a request line to the authority's API and returns the JSON response.
-     */
-    String ask(String line) {
+    /** Passes a request line to the authority's API and returns the JSON response. */
+    String queryAuthority(String line) {
         var open = authority;
         return open == null
-                ? "{\"error\":\"this node does not run the authority, or its journal" + " is not open yet: if the node has just started, try again shortly;" + " otherwise check its log\"}"
+                ? "{\"error\":\"this node does not run the authority, or its journal"
+                        + " is not open yet: if the node has just started, try again shortly;"
+                        + " otherwise check its log\"}"
                 : open.answer(line);
     }
 
     /**
-     * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster has not started yet.
+     * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster
+     * has not started yet.
      */
     boolean restart() {
-        var running = plane;
+        var running = clusterManager;
         if (running != null) {
             running.kill();
         }
@@ -385,16 +408,16 @@ final class ClusterStarter implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        var running = plane;
+        var running = clusterManager;
         if (running != null) {
             running.close();
         }
-        if (opening != null) {
-            opening.interrupt();
+        if (startThread != null) {
+            startThread.interrupt();
         }
         var open = authority;
         if (open != null) {
-            long until = System.nanoTime() + END_WITHIN.toNanos();
+            long until = System.nanoTime() + SHUTDOWN_TIMEOUT.toNanos();
             while (running != null && !running.uptime().isZero() && System.nanoTime() - until < 0) {
                 LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
             }

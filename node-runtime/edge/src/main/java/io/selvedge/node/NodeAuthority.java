@@ -26,102 +26,104 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which a cloud node runs its part of the authority. The implementation is found on the class path: edge nodes have no {@link Provider} and none of its dependencies.
+ * The interface through which a cloud node runs its part of the authority. The implementation is
+ * found on the class path: edge nodes have no {@link Provider} and none of its dependencies.
  */
 public interface NodeAuthority extends AutoCloseable {
-    /**
-     * Returns the authority's component, which runs in this node's Akka cluster member.
-     */
-    ClusterComponent tenant();
+    /** Returns the authority's component, which runs in this node's Akka cluster member. */
+    ClusterComponent component();
 
-    /**
-     * Returns the sink for node reports, which works while the Akka cluster member is running.
-     */
+    /** Returns the sink for node reports, which works while the Akka cluster member is running. */
     ReportSink reports();
 
-    /**
-     * Answers a request line for the authority's API. May block on the database.
-     */
+    /** Answers a request line for the authority's API. May block on the database. */
     String answer(String line);
 
     /**
-     * Returns the reason why a name that the authority knows is not currently a node. Returns empty for any other name.
+     * Returns the reason why a name that the authority knows is not currently a node. Returns empty
+     * for any other name.
      */
-    Optional<String> absent(String name);
+    Optional<String> absenceReason(String name);
 
     /**
-     * Returns one message for each part of the desired state that was not accepted. The list is empty on nodes that do not read the manifests.
+     * Returns one message for each part of the desired state that was not accepted. The list is
+     * empty on nodes that do not read the manifests.
      */
     List<String> problems();
 
-    /**
-     * Closes the authority. Must be called after the Akka cluster member has stopped.
-     */
+    /** Closes the authority. Must be called after the Akka cluster member has stopped. */
     @Override
     void close();
 
     /**
-     * Delivers a certificate renewal to the node with a given fabric address, which may be the local node.
+     * Delivers a certificate renewal to the node with a given fabric address, which may be the
+     * local node.
      */
     @FunctionalInterface
-    interface Courier {
+    interface RenewalSender {
         /**
-         * Sends the renewal and returns the node's response. The result fails within seconds if the node does not respond.
+         * Sends the renewal and returns the node's response. The result fails within seconds if the
+         * node does not respond.
          */
         CompletionStage<String> deliver(IpAddress node, String renewal);
     }
 
-    /**
-     * A listener for changes of the desired state. Must not block.
-     */
+    /** A listener for changes of the desired state. Must not block. */
     @FunctionalInterface
-    interface Wishes {
+    interface IntentListener {
         /**
-         * Called before a desired state is sent to the entities, and whenever one of the two IDs changes.
-         * @param coming the ID of the desired state that is being sent to the entities, or null if none has been sent yet
-         * @param fulfilled the ID of the last desired state that the entities have received completely, or null if there is none yet
+         * Called before a desired state is sent to the entities, and whenever one of the two IDs
+         * changes.
+         *
+         * @param pendingId the ID of the desired state that is being sent to the entities, or null
+         *     if none has been sent yet
+         * @param deliveredId the ID of the last desired state that the entities have received
+         *     completely, or null if there is none yet
          */
-        void heard(@Nullable String coming, @Nullable String fulfilled);
+        void onIntentChanged(@Nullable String pendingId, @Nullable String deliveredId);
     }
 
     /**
      * What an authority needs of its node.
      *
-     * @param believed of the records that the node holds now; on many threads
-     * @param seen when nodes last answered this one, by name; on many threads
-     * @param inquiry answers a diagnostic request with JSON; may block while nodes are queried
-     * @param wishes told of what is wanted, where manifests are read
-     * @param held what the node's fabric plane holds of the authority's
+     * @param view of the records that the node holds now; on many threads
+     * @param lastSeen when nodes last answered this one, by name; on many threads
+     * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
+     * @param intentListener told of what is wanted, where manifests are read
+     * @param records what the node's fabric plane holds of the authority's
      * @param publish told what the entities here publish; does not wait
      */
     record Host(
             Identity identity,
-            Supplier<View> believed,
+            Supplier<View> view,
             Faults faults,
-            Courier courier,
-            Supplier<Map<String, Instant>> seen,
-            Function<DiagnosticsRequest, String> inquiry,
-            Wishes wishes,
-            RecordLookup held,
+            RenewalSender renewalSender,
+            Supplier<Map<String, Instant>> lastSeen,
+            Function<DiagnosticsRequest, String> diagnostics,
+            IntentListener intentListener,
+            RecordLookup records,
             Consumer<List<SignedRecord>> publish) {}
 
-    /**
-     * A factory for the authority, which is found through {@link ServiceLoader}.
-     */
+    /** A factory for the authority, which is found through {@link ServiceLoader}. */
     interface Provider {
         /**
          * Opens this node's part of the authority. Blocks on the database for at most about 10 s.
-         * @throws IOException if the authority cannot be opened now; the message describes the fix, and a retry may succeed
+         *
+         * @throws IOException if the authority cannot be opened now; the message describes the fix,
+         *     and a retry may succeed
          * @throws IllegalArgumentException if a setting is invalid; the message names the setting
          */
         NodeAuthority open(NodeSettings settings, Host host) throws IOException;
 
         /**
-         * Opens an authority for a throwaway fabric, so that the build can record its classes in the class data sharing (CDS) archive.
-         * @param folder an empty directory for the authority's state
-         * @param granted called when the authority has issued a grant
+         * Opens an authority for a throwaway fabric, so that the build can record its classes in
+         * the class data sharing (CDS) archive.
+         *
+         * @param directory an empty directory for the authority's state
+         * @param onGranted called when the authority has issued a grant
          */
-        NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
+        NodeAuthority openForTraining(
+                Path directory, ClusterSettings clusterSettings, Runnable onGranted)
                 throws IOException;
 
         static Optional<Provider> find() {

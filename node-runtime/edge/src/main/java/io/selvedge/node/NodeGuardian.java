@@ -19,10 +19,10 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
-import io.selvedge.node.replication.FabricActor;
+import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
-import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.status.ChangeLatencies;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.SignedRecord;
@@ -35,34 +35,35 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The guardian actor of the node agent. It supervises the agent's other actors, passes their events to {@link NodeCore}, and dispatches the resulting effects to them.
+ * The guardian actor of the node agent. It supervises the agent's other actors, passes their events
+ * to {@link NodeCore}, and dispatches the resulting effects to them.
  */
 final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     sealed interface Message {}
 
     /**
      * A message that delivers one input event to {@link NodeCore}.
+     *
      * @param at the time of the event, in monotonic nanoseconds
      */
-    record Happened(NodeInput what, long at) implements Message {
-        Happened(NodeInput what) {
-            this(what, System.nanoTime());
+    record InputReceived(NodeInput input, long at) implements Message {
+        InputReceived(NodeInput input) {
+            this(input, System.nanoTime());
         }
     }
 
-    /**
-     * A request for all stored records that were signed with the given key.
-     */
-    record Give(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
+    /** A request for all stored records that were signed with the given key. */
+    record GetRecords(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Message {}
 
     /**
-     * Provides the behaviors of the guardian's child actors, and the callbacks for effects that no actor handles. The child actors send their events to the given {@code core} consumer.
+     * Provides the behaviors of the guardian's child actors, and the callbacks for effects that no
+     * actor handles. The child actors send their events to the given {@code core} consumer.
      */
-    interface Family {
-        Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core);
+    interface Wiring {
+        Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core);
 
-        Behavior<NodeEffect.Reconcile> machine(Consumer<NodeInput> core);
+        Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core);
 
         Behavior<PathsActor.Command> paths(Consumer<NodeInput> core);
 
@@ -73,33 +74,32 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
 
         /**
-         * Returns the behavior of the uplink actor, or null if the node leaves the choice of uplink to the host's routes.
+         * Returns the behavior of the uplink actor, or null if the node leaves the choice of uplink
+         * to the host's routes.
          */
-        @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core);
+        @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core);
 
         /**
          * Returns the tracker that measures the time from a change to its application on the host.
          */
-        ChangeTimes changes();
+        ChangeLatencies changes();
 
         /**
-         * Called with the cause when no plan can be computed from the view, and with null when planning succeeds again.
+         * Called with the cause when no plan can be computed from the view, and with null when
+         * planning succeeds again.
          */
-        void unplanned(@Nullable RuntimeException why);
+        void onPlanFailure(@Nullable RuntimeException cause);
 
         /**
-         * Called with the prefixes of the host's own networks that overlap the fabric's, each mapped to the fabric prefix.
+         * Called with the prefixes of the host's own networks that overlap the fabric's, each
+         * mapped to the fabric prefix.
          */
-        void overlapping(SortedMap<Cidr, Cidr> prefixes);
+        void onOverlap(SortedMap<Cidr, Cidr> prefixes);
 
-        /**
-         * Called with the current view and plan after every event that may have changed them.
-         */
-        void decided(View view, Plan plan);
+        /** Called with the current view and plan after every event that may have changed them. */
+        void onPlanned(View view, Plan plan);
 
-        /**
-         * Queues reports for the authority. Never blocks.
-         */
+        /** Queues reports for the authority. Never blocks. */
         void report(List<Report> reports);
 
         /**
@@ -110,9 +110,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
     private final TimerScheduler<Message> timers;
     private final NodeCore core;
-    private final Family family;
-    private final ActorRef<FabricActor.Command> fabric;
-    private final ActorRef<NodeEffect.Reconcile> machine;
+    private final Wiring wiring;
+    private final ActorRef<ReplicationActor.Command> replication;
+    private final ActorRef<NodeEffect.Reconcile> reconciler;
     private final ActorRef<PathsActor.Command> paths;
     private final ActorRef<HealthActor.Command> health;
     private final ActorRef<ReportsActor.Command> reports;
@@ -122,47 +122,49 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             NodeCore core,
-            Family family) {
+            Wiring wiring) {
         super(context);
         this.timers = timers;
         this.core = core;
-        this.family = family;
+        this.wiring = wiring;
         var blocking = DispatcherSelector.fromConfig("selvedge.blocking");
         var self = context.getSelf();
-        Consumer<NodeInput> happened = what -> self.tell(new Happened(what));
+        Consumer<NodeInput> event = input -> self.tell(new InputReceived(input));
         // Spawned first, so that it reads the records while the other actors are created.
-        fabric = context.spawn(part(family.fabric(happened), self), "fabric", blocking);
-        machine = context.spawn(part(family.machine(happened), self), "machine", blocking);
-        paths = context.spawn(part(family.paths(happened), self), "paths", blocking);
-        health = context.spawn(part(family.health(happened), self), "health", blocking);
-        reports = context.spawn(part(family.reports(happened), self), "reports", blocking);
+        replication =
+                context.spawn(supervised(wiring.replication(event), self), "fabric", blocking);
+        reconciler = context.spawn(supervised(wiring.reconciler(event), self), "machine", blocking);
+        paths = context.spawn(supervised(wiring.paths(event), self), "paths", blocking);
+        health = context.spawn(supervised(wiring.health(event), self), "health", blocking);
+        reports = context.spawn(supervised(wiring.reports(event), self), "reports", blocking);
 
-        var uplinks = family.uplinks(happened);
+        var uplinks = wiring.uplinks(event);
         if (uplinks != null) {
-            var _ = context.spawn(part(uplinks, self), "uplinks", blocking);
+            var _ = context.spawn(supervised(uplinks, self), "uplinks", blocking);
         }
         timers.startTimerWithFixedDelay(
-                new Happened(new NodeInput.PublishDue()), NodeCore.PUBLISH_AGAIN);
+                new InputReceived(new NodeInput.PublishDue()), NodeCore.REPUBLISH_INTERVAL);
     }
 
-    static Behavior<Message> create(NodeCore core, Family family) {
+    static Behavior<Message> create(NodeCore core, Wiring wiring) {
         return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new NodeGuardian(context, timers, core, family)));
+                Behaviors.withTimers(timers -> new NodeGuardian(context, timers, core, wiring)));
     }
 
     /**
-     * Wraps a child behavior so that it is restarted with backoff when it fails, and notifies the guardian of every start.
+     * Wraps a child behavior so that it is restarted with backoff when it fails, and notifies the
+     * guardian of every start.
      */
-    private static <T> Behavior<T> part(Behavior<T> behavior, ActorRef<Message> guardian) {
-        Behavior<T> heard =
+    private static <T> Behavior<T> supervised(Behavior<T> behavior, ActorRef<Message> guardian) {
+        Behavior<T> notifying =
                 Behaviors.setup(_ -> {
-                    guardian.tell(new Happened(new NodeInput.PartStarted()));
+                    guardian.tell(new InputReceived(new NodeInput.ComponentStarted()));
                     return behavior;
                 });
-        return Behaviors.supervise(heard)
+        return Behaviors.supervise(notifying)
                 .onFailure(
                         Throwable.class, // Otherwise an AssertionError, which some JDK code throws,
-                                         // would stop the actor permanently.
+                        // would stop the actor permanently.
                         SupervisorStrategy.restartWithBackoff(
                                 Duration.ofMillis(500), Duration.ofSeconds(10), 0.2));
     }
@@ -170,87 +172,95 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Happened.class, this::onHappened)
-                .onMessage(Give.class, this::onGive)
+                .onMessage(InputReceived.class, this::onInput)
+                .onMessage(GetRecords.class, this::onGetRecords)
                 .build();
     }
 
-    private Behavior<Message> onHappened(Happened happened) {
-        var before = core.planned();
-        var effects = core.on(happened.what());
-        time(happened, before);
+    private Behavior<Message> onInput(InputReceived event) {
+        var before = core.desiredPlan();
+        var effects = core.on(event.input());
+        trackLatency(event, before);
         effects.forEach(this::perform);
-        var view = core.believed();
-        var plan = core.planned();
+        var view = core.currentView();
+        var plan = core.desiredPlan();
         if (view != null && plan != null) {
-            family.decided(view, plan);
+            wiring.onPlanned(view, plan);
         }
         return this;
     }
 
     /**
-     * Updates the change latency tracker. A finished reconcile pass is recorded before a new plan, because no pass has started with the new plan yet.
+     * Updates the change latency tracker. A finished reconcile pass is recorded before a new plan,
+     * because no pass has started with the new plan yet.
      */
     @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
-                                           // changes
-    private void time(Happened happened, @Nullable Plan before) {
-        switch (happened.what()) {
-            case NodeInput.MachineHolds _ -> family.changes().held(happened.at());
-            case NodeInput.MachineHoldsPart _, NodeInput.MachineFailed _ ->
-                    family.changes().failed();
+    // changes
+    private void trackLatency(InputReceived event, @Nullable Plan before) {
+        switch (event.input()) {
+            case NodeInput.PlanApplied _ -> wiring.changes().passSucceeded(event.at());
+            case NodeInput.PlanPartlyApplied _, NodeInput.ReconcileFailed _ ->
+                    wiring.changes().passFailed();
             default -> {}
         }
-        if (core.planned() != before) {
-            family.changes().planned(happened.at());
+        if (core.desiredPlan() != before) {
+            wiring.changes().planned(event.at());
         }
     }
 
-    private Behavior<Message> onGive(Give give) {
-        fabric.tell(new FabricActor.Give(give.writer(), give.answer()));
+    private Behavior<Message> onGetRecords(GetRecords request) {
+        replication.tell(new ReplicationActor.GetRecords(request.writer(), request.answer()));
         return this;
     }
 
     private void perform(NodeEffect effect) {
         switch (effect) {
             case NodeEffect.Reconcile pass -> {
-                family.changes().begun();
-                machine.tell(pass);
+                wiring.changes().passStarted();
+                reconciler.tell(pass);
             }
-            case NodeEffect.LookAfter(var pause) ->
-                    timers.startSingleTimer("look", new Happened(new NodeInput.LookDue()), pause);
-            case NodeEffect.KeepPaths(var plan) -> {
-                paths.tell(new PathsActor.Keep(plan));
-                health.tell(new HealthActor.Keep(plan));
+            case NodeEffect.ScheduleResync(var pause) ->
+                    timers.startSingleTimer(
+                            "look", new InputReceived(new NodeInput.ResyncDue()), pause);
+            case NodeEffect.UpdatePaths(var plan) -> {
+                paths.tell(new PathsActor.PlanApplied(plan));
+                health.tell(new HealthActor.PlanApplied(plan));
             }
-            case NodeEffect.KeepServices news -> services().tell(new ServicesActor.Keep(news));
-            case NodeEffect.Say(var payload) -> fabric.tell(new FabricActor.Say(payload));
-            case NodeEffect.Unplanned(var why) -> family.unplanned(why);
-            case NodeEffect.Overlapping(var prefixes) -> family.overlapping(prefixes);
-            case NodeEffect.LimitPath(var peer, var mtu) ->
-                    paths.tell(new PathsActor.Limit(peer, mtu));
-            case NodeEffect.JudgeConnector(var connector, var answered) ->
+            case NodeEffect.UpdateServices update ->
+                    services().tell(new ServicesActor.Update(update));
+            case NodeEffect.PublishLocalRecord(var payload) ->
+                    replication.tell(new ReplicationActor.PublishOwn(payload));
+            case NodeEffect.SetPlanningFault(var cause) -> wiring.onPlanFailure(cause);
+            case NodeEffect.WarnOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
+            case NodeEffect.SetPathMtu(var peer, var mtu) ->
+                    paths.tell(new PathsActor.SetPathMtu(peer, mtu));
+            case NodeEffect.RecordForwardingProbe(var connector, var answered) ->
                     paths.tell(new PathsActor.PodsProbed(connector, answered));
-            case NodeEffect.DoubtPaths _ -> paths.tell(new PathsActor.Doubt());
-            case NodeEffect.DoubtPath(var peer) -> paths.tell(new PathsActor.DoubtPath(peer));
-            case NodeEffect.TellDetour(var peer) -> fabric.tell(new FabricActor.Detoured(peer));
+            case NodeEffect.RecheckPaths _ -> paths.tell(new PathsActor.RecheckRoutes());
+            case NodeEffect.RecheckPath(var peer) -> paths.tell(new PathsActor.RecheckPath(peer));
+            case NodeEffect.AnnounceRelayFallback(var peer) ->
+                    replication.tell(new ReplicationActor.FellBackToRelay(peer));
             case NodeEffect.Bind(var address) -> {
-                fabric.tell(new FabricActor.Bindable(address));
-                reports.tell(new ReportsActor.Bindable(address));
+                replication.tell(new ReplicationActor.AddressAssigned(address));
+                reports.tell(new ReportsActor.AddressAssigned(address));
             }
-            case NodeEffect.Reach(var peers) -> {
-                fabric.tell(new FabricActor.Reach(peers));
-                reports.tell(new ReportsActor.Reach(peers));
+            case NodeEffect.SetReachablePeers(var peers) -> {
+                replication.tell(new ReplicationActor.UpdateReachable(peers));
+                reports.tell(new ReportsActor.UpdateReachable(peers));
             }
-            case NodeEffect.Sight(var peers) -> fabric.tell(new FabricActor.Sighted(peers));
-            case NodeEffect.Publish(var records) -> fabric.tell(new FabricActor.Publish(records));
-            case NodeEffect.Believe(var view) -> reports.tell(new ReportsActor.Believe(view));
-            case NodeEffect.Note(var news) -> family.report(news);
-            case NodeEffect.Join(var view) -> family.cluster(view, getContext().getSelf());
+            case NodeEffect.SetObservedEndpoints(var peers) ->
+                    replication.tell(new ReplicationActor.EndpointsObserved(peers));
+            case NodeEffect.Publish(var records) ->
+                    replication.tell(new ReplicationActor.Publish(records));
+            case NodeEffect.UpdateView(var view) -> reports.tell(new ReportsActor.UpdateView(view));
+            case NodeEffect.EnqueueReports(var update) -> wiring.report(update);
+            case NodeEffect.JoinCluster(var view) -> wiring.cluster(view, getContext().getSelf());
         }
     }
 
     /**
-     * Returns the services actor. It is spawned on first use, which is after the firewall and the tunnels have been configured.
+     * Returns the services actor. It is spawned on first use, which is after the firewall and the
+     * tunnels have been configured.
      */
     private ActorRef<ServicesActor.Command> services() {
         if (services == null) {
@@ -258,8 +268,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             services =
                     getContext()
                             .spawn(
-                                    part(
-                                            family.services(what -> self.tell(new Happened(what))),
+                                    supervised(
+                                            wiring.services(
+                                                    input -> self.tell(new InputReceived(input))),
                                             self),
                                     "services",
                                     DispatcherSelector.fromConfig("selvedge.blocking"));

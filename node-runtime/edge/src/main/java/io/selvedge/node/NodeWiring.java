@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.KernelMonitor;
@@ -12,8 +12,8 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
-import io.selvedge.driver.nft.HostRules;
-import io.selvedge.driver.nft.HostRulesDriver;
+import io.selvedge.driver.nft.HostNatRules;
+import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.TunnelPolicer;
@@ -26,26 +26,26 @@ import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.health.RelayTrace;
 import io.selvedge.node.paths.FpingProber;
-import io.selvedge.node.paths.FpingProber.Use;
-import io.selvedge.node.paths.HostTraversal;
+import io.selvedge.node.paths.FpingProber.Purpose;
+import io.selvedge.node.paths.HostNatTraversal;
 import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.UdpIkeProber;
-import io.selvedge.node.reconcile.MachineActor;
+import io.selvedge.node.reconcile.ReconcileActor;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
-import io.selvedge.node.replication.FabricActor;
+import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.status.ChangeLatencies;
 import io.selvedge.node.status.ConfigFaults;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.HostConfig;
@@ -59,31 +59,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the node agent's actors and their dependencies. This is the only place where the concrete drivers and adapters are chosen.
+ * Creates the node agent's actors and their dependencies. This is the only place where the concrete
+ * drivers and adapters are chosen.
  */
 record NodeWiring(
         NodeSettings settings,
         Identity identity,
-        StatusRegistry board,
+        StatusRegistry statusRegistry,
         OperationLedger ledger,
-        ReportWiring desk,
+        ReportWiring reporting,
         ClusterStarter cluster,
         IkeDaemons daemons,
         @Nullable UplinkController uplinks,
         KernelMonitor kernel,
-        DnsController names,
+        DnsController dns,
         ProbeCounts probes,
-        ProbeRate alertness)
-        implements NodeGuardian.Family {
+        ProbeRate probeRate)
+        implements NodeGuardian.Wiring {
     @Override
-    public Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core) {
-        return FabricActor.create(settings, identity, board, kernel::changes, core, desk::refused);
+    public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
+        return ReplicationActor.create(
+                settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
     }
 
     @Override
-    public Behavior<NodeEffect.Reconcile> machine(Consumer<NodeInput> core) {
-        var commands = new Commands(List.of());
-        var forwarders = settings.defaults(identity.grant().roles()).forwarders();
+    public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
+        var commands = new CommandRunner(List.of());
+        var forwarders = settings.hostConfig(identity.grant().roles()).forwardingDevices();
         forwarders.addAll(daemons.workerDevices());
         var ip =
                 new IpDriver(
@@ -97,74 +99,83 @@ record NodeWiring(
                         settings.cniConfDir(),
                         settings.cniIpamDir(),
                         settings.services().cniBinDir());
-        var parts = new ArrayList<ReconcileStage<?>>();
-        parts.add(ReconcileStage.closing("routes", ip, Plan::ip));
-        parts.add(ReconcileStage.closing("filter", nft, Plan::filter));
-        parts.add(
-                ReconcileStage.opening(
+        var stages = new ArrayList<ReconcileStage<?>>();
+        stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
+        stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
+        stages.add(
+                ReconcileStage.dependent(
                         "boot-filter", new BootFilterDriver(settings.dataDir()), BootFilter::of));
-        parts.add(ReconcileStage.opening("cni", cni, Plan::cni));
-        parts.add(
-                ReconcileStage.opening(
-                        "hosts", new HostRulesDriver(commands, settings.dataDir()), HostRules::of));
-        Runnable doubt = () -> core.accept(new NodeInput.MachineDoubted());
-        kernel.onChange(doubt);
-        kernel.onForeignRule(alertness::raise);
-        parts.addAll(daemons.workerParts(doubt));
+        stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
+        stages.add(
+                ReconcileStage.dependent(
+                        "hosts",
+                        new HostNatRulesDriver(commands, settings.dataDir()),
+                        HostNatRules::of));
+        Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
+        kernel.onChange(suspectDrift);
+        kernel.onForeignRule(probeRate::startFastMode);
+        stages.addAll(daemons.workerStages(suspectDrift));
         var relay = daemons.relayBackend();
-        parts.add(ReconcileStage.opening("ipsec", relay, Plan::relay));
-        relay.onReturn(doubt);
+        stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
+        relay.onReconnect(suspectDrift);
         var direct = daemons.directBackend();
         if (direct != null) {
-            parts.add(ReconcileStage.opening("ipsec-direct", direct, Plan::direct));
-            direct.onReturn(doubt);
+            stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
+            direct.onReconnect(suspectDrift);
         }
-        return MachineActor.create(
+        return ReconcileActor.create(
                 new Reconciler(
-                        parts, ledger, board.faults(), board.heartbeats(), InstantSource.system()),
-                board,
+                        stages,
+                        ledger,
+                        statusRegistry.faults(),
+                        statusRegistry.heartbeats(),
+                        InstantSource.system()),
+                statusRegistry,
                 core);
     }
 
     @Override
     public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
         return PathsActor.create(
-                new PathController.Parts(
+                new PathController.Dependencies(
                         daemons.relayBackend(),
                         daemons.directBackend(),
-                        new PathRouteDriver(new Commands(List.of())),
+                        new PathRouteDriver(new CommandRunner(List.of())),
                         ledger,
-                        board.flights(),
-                        identity.grant().isConnector() ? core.andThen(brake()) : core,
-                        probers(Use.PATH, alertness),
-                        probers(Use.CONNECTOR, new ProbeRate(SteadyClock::nowMillis, () -> false)),
+                        statusRegistry.flightRecorder(),
+                        identity.grant().isConnector() ? core.andThen(policer()) : core,
+                        probers(Purpose.PATH, probeRate),
+                        probers(
+                                Purpose.CONNECTOR,
+                                new ProbeRate(MonotonicClock::nowMillis, () -> false)),
                         UdpIkeProber::new,
                         reflected ->
-                                new HostTraversal(settings.stunPort(), reflected, board.faults()),
+                                new HostNatTraversal(
+                                        settings.stunPort(), reflected, statusRegistry.faults()),
                         InstantSource.system()),
-                board,
+                statusRegistry,
                 Node.PRESSURE::isHigh);
     }
 
-    private PathController.Probers probers(Use use, ProbeRate pace) {
+    private PathController.ProberFactory probers(Purpose use, ProbeRate rate) {
         return (source, tos, listener) ->
                 new FpingProber(
-                        new Commands(List.of()),
+                        new CommandRunner(List.of()),
                         source,
                         tos,
                         use,
-                        probes.counting(Use.PATH, listener),
-                        pace);
+                        probes.counting(Purpose.PATH, listener),
+                        rate);
     }
 
     @Override
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
-        var host = new Commands(List.of());
+        var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            stretch(NftQuotaAlarm.UNRELAYED, new RelayTrace(host, board.faults()));
+            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayTrace(host, statusRegistry.faults()));
         }
         return HealthActor.create(
-                new HealthActor.Parts(
+                new HealthActor.Dependencies(
                         host,
                         new ProbeNamespace(host, settings.probeNamespace()).inside(),
                         (where, source, near, listener) ->
@@ -172,80 +183,81 @@ record NodeWiring(
                                         where,
                                         source,
                                         0,
-                                        near ? Use.NEAR : Use.HEALTH,
-                                        probes.counting(Use.HEALTH, listener),
+                                        near ? Purpose.IN_CLOUD : Purpose.HEALTH,
+                                        probes.counting(Purpose.HEALTH, listener),
                                         near
-                                                ? new ProbeRate(SteadyClock::nowMillis, () -> false)
-                                                : alertness),
+                                                ? new ProbeRate(
+                                                        MonotonicClock::nowMillis, () -> false)
+                                                : probeRate),
                         UdpIkeProber::new,
                         kernel::onForeignRule,
-                        listener -> stretch(NftQuotaAlarm.UNANSWERED, listener),
-                        alertness::raise,
+                        listener -> armAlarm(NftQuotaAlarm.UNANSWERED, listener),
+                        probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
                         core.andThen(new PeerRecoveryListener(cluster::reconnect)),
-                        board));
+                        statusRegistry));
     }
 
-    private void stretch(NftQuotaAlarm wire, Runnable listener) {
-        var stretched = wire.stretch(new Commands(List.of()), listener);
-        kernel.onUsedUp(wire.tableName(), stretched::trip);
-        kernel.onChange(stretched::renew);
+    private void armAlarm(NftQuotaAlarm alarm, Runnable listener) {
+        var armed = alarm.arm(new CommandRunner(List.of()), listener);
+        kernel.onQuotaDepleted(alarm.tableName(), armed::fire);
+        kernel.onChange(armed::rearm);
     }
 
     @Override
     public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
-        return ServicesWiring.of(settings, kernel, ledger, board, core, names);
+        return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns);
     }
 
-    private Consumer<NodeInput> brake() {
-        var brake = new TunnelPolicer(new Commands(List.of()));
+    private Consumer<NodeInput> policer() {
+        var policer = new TunnelPolicer(new CommandRunner(List.of()));
         return input -> {
-            if (input instanceof NodeInput.PathsSeen(var plan, var observed, _)) {
-                board.talkers().take().forEach(brake::slow);
-                brake.look(() -> observed.relayChildren(plan), SteadyClock.nowMillis());
-                board.leave(new StatusRegistry.Slowed(brake.slowed()));
+            if (input instanceof NodeInput.PathsObserved(var plan, var observed, _)) {
+                statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);
+                policer.check(() -> observed.relayChildren(plan), MonotonicClock.nowMillis());
+                statusRegistry.publish(new StatusRegistry.Throttled(policer.throttledNodes()));
             }
         };
     }
 
     @Override
     public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
-        return desk.behavior(settings, identity, board, core, cluster.reports());
+        return reporting.behavior(settings, identity, statusRegistry, core, cluster.reports());
     }
 
     @Override
-    public @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core) {
+    public @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
         return uplinks == null ? null : UplinksActor.create(uplinks, core);
     }
 
     @Override
-    public ChangeTimes changes() {
-        return board.changes();
+    public ChangeLatencies changes() {
+        return statusRegistry.changeLatencies();
     }
 
     @Override
-    public void unplanned(@Nullable RuntimeException why) {
-        faults().ofPlan(why);
+    public void onPlanFailure(@Nullable RuntimeException cause) {
+        faults().checkPlan(cause);
     }
 
     @Override
-    public void overlapping(SortedMap<Cidr, Cidr> prefixes) {
-        faults().ofUnderlay(prefixes);
+    public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {
+        faults().checkUnderlay(prefixes);
     }
 
     private ConfigFaults faults() {
-        return new ConfigFaults(board.faults());
+        return new ConfigFaults(statusRegistry.faults());
     }
 
     @Override
-    public void decided(View view, Plan plan) {
-        faults().ofAddress(view, plan);
-        board.leave(new StatusRegistry.Decided(view, plan));
+    public void onPlanned(View view, Plan plan) {
+        faults().checkAddress(view, plan);
+        statusRegistry.publish(new StatusRegistry.ViewAndPlan(view, plan));
     }
 
     @Override
     public void report(List<Report> reports) {
-        desk.offer(reports);
+        reporting.offer(reports);
     }
 
     @Override

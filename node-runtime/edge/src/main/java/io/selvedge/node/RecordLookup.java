@@ -7,9 +7,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Looks up the records in the node agent's store that were signed with a given key.
- */
+/** Looks up the records in the node agent's store that were signed with a given key. */
 @FunctionalInterface
 public interface RecordLookup {
     CompletionStage<List<SignedRecord>> of(RecordKey writer);

@@ -3,10 +3,10 @@
 package io.selvedge.node;
 
 import akka.actor.typed.Behavior;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.nft.service.NftServiceTable;
-import io.selvedge.driver.pods.HostPods;
+import io.selvedge.driver.pods.HostPodSource;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.services.ServicesActor;
@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Creates the services actor with the host's drivers: the nftables service table and the source of the running pods.
+ * Creates the services actor with the host's drivers: the nftables service table and the source of
+ * the running pods.
  */
 final class ServicesWiring {
     private ServicesWiring() {}
@@ -27,19 +28,19 @@ final class ServicesWiring {
             NodeSettings settings,
             KernelMonitor kernel,
             OperationLedger ledger,
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            DnsController names) {
-        var own = settings.services();
+            DnsController dns) {
+        var serviceSettings = settings.services();
         var leases = settings.cniIpamDir().resolve(HostConfig.NETWORK);
         return ServicesActor.create(
-                new ServicesActor.Parts(
-                        own.enabled(),
+                new ServicesActor.Dependencies(
+                        serviceSettings.enabled(),
                         touched -> {
                             var table =
                                     new NftServiceTable(
-                                            new Commands(List.of()), settings.dataDir());
-                            kernel.onTouch(
+                                            new CommandRunner(List.of()), settings.dataDir());
+                            kernel.onTableChange(
                                     NftServiceTable.NAME,
                                     sender -> {
                                         if (sender != table.port()) {
@@ -48,11 +49,15 @@ final class ServicesWiring {
                                     });
                             return table;
                         },
-                        new HostPods(leases, own.runtimes(), own.kubelets(), own.cniResults()),
+                        new HostPodSource(
+                                leases,
+                                serviceSettings.runtimes(),
+                                serviceSettings.kubelets(),
+                                serviceSettings.cniResults()),
                         leases,
                         ledger,
-                        board,
+                        statusRegistry,
                         core,
-                        names::keep));
+                        dns::update));
     }
 }

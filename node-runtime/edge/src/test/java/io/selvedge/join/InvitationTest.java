@@ -33,22 +33,23 @@ class InvitationTest {
                     bytes(5, 16));
 
     /**
-     * The token format must stay stable, because an edge node may parse a token that a cloud node of another version printed.
+     * The token format must stay stable, because an edge node may parse a token that a cloud node
+     * of another version printed.
      */
     @Test
-    void itsTextStays() {
+    void tokenMatchesGoldenText() {
         assertThat(INVITATION.token()).isEqualTo(GOLDEN);
         assertThat(Invitation.parse(GOLDEN)).isEqualTo(INVITATION);
     }
 
     @Test
-    void aTerminalMayBreakItsLines() {
+    void parsesTokenWithLineBreaks() {
         assertThat(Invitation.parse(" " + GOLDEN.replaceAll("(.{70})", "$1\n  ") + "\n"))
                 .isEqualTo(INVITATION);
     }
 
     @Test
-    void aPartOfItIsRefused() {
+    void rejectsTruncatedToken() {
         for (int end = 0; end < GOLDEN.length() - 2; end += 7) {
             var part = GOLDEN.substring(0, end);
             assertThatThrownBy(() -> Invitation.parse(part))
@@ -58,17 +59,17 @@ class InvitationTest {
     }
 
     @Test
-    void nobodyReadsTheSecretInALog() {
+    void omitsSecretFromToString() {
         var request =
                 new JoinRequest("edge9", bytes(5, 16), INVITATION.root(), bytes(6, 8), bytes(7, 8));
-        assertThat(INVITATION + " " + request + " " + Fields.parse(request.text()))
+        assertThat(INVITATION + " " + request + " " + JoinFields.parse(request.text()))
                 .doesNotContain(bytes(5, 16).hex())
                 .doesNotContain("BQUF");
         assertThat(JoinRequest.parse(request.text())).isEqualTo(request);
     }
 
     @Test
-    void noNameLeadsOutOfAFolder() {
+    void rejectsInvalidNodeNamesAndPathTraversal() {
         for (var name : List.of("../edge1", "/etc/passwd", ".", "a/b", "", "Edge1")) {
             assertThatThrownBy(() ->
                             new JoinRequest(

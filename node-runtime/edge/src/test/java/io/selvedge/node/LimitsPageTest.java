@@ -30,7 +30,7 @@ class LimitsPageTest {
             Map.of("KiB", 1L << 10, "MiB", 1L << 20, "second", 1L, "minute", 60L);
 
     @Test
-    void thePageListsExactlyTheConstantsWithTheirValues() throws Exception {
+    void listsExactlyTheConstantsWithTheirValues() throws Exception {
         var expected = new TreeMap<String, List<Long>>();
         for (var field : FloodLimits.class.getFields()) {
             expected.put(
@@ -46,28 +46,29 @@ class LimitsPageTest {
     }
 
     @Test
-    void thePageListsTheGossipBudgets() throws IOException {
+    void listsGossipBudgets() throws IOException {
         var settings = GossipSettings.DEFAULT;
         long tick = settings.tick().toMillis();
         assertThat(rows())
                 .containsEntry("Neighbour budget", List.of((long) settings.budgetBytes(), tick))
                 .containsEntry("Total budget", List.of((long) settings.totalBytes(), tick))
                 .containsEntry("Receive budget", numbers(settings.receiveRate()))
-                .containsEntry("Record store", List.of(settings.heldBytesMax()));
+                .containsEntry("Record store", List.of(settings.maxStoredBytes()));
     }
 
     @Test
-    void thePageListsTheWriterQuotas() throws IOException {
+    void listsWriterQuotas() throws IOException {
         assertThat(rows())
-                .containsEntry("Unknown writer", numbers(Quota.STRANGER))
+                .containsEntry("Unknown writer", numbers(Quota.UNKNOWN_WRITER))
                 .containsEntry("Edge or cloud agent", numbers(Quota.NODE))
-                .containsEntry("Cloud node", numbers(Quota.ofHub(1_024)))
-                .containsEntry("Connector, on a cloud node", numbers(Quota.betweenHubs(1_024)))
+                .containsEntry("Cloud node", numbers(Quota.forCloudNode(1_024)))
+                .containsEntry(
+                        "Connector, on a cloud node", numbers(Quota.betweenCloudNodes(1_024)))
                 .containsEntry("Authority key", numbers(Quota.AUTHORITY));
     }
 
     @Test
-    void thePageListsTheDefaultDnsRates() throws IOException {
+    void listsDefaultDnsRates() throws IOException {
         var defaults =
                 Pattern.compile("rate \\{ pod = (\\d+), \\w+ = (\\d+) }")
                         .matcher(Files.readString(Path.of("src/main/resources/reference.conf")));

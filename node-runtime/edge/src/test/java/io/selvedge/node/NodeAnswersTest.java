@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.node.diagnostics.NodeStatus;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
@@ -22,52 +22,50 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests how request lines on the node agent's socket are routed to their handlers.
- */
+/** Tests how request lines on the node agent's socket are routed to their handlers. */
 class NodeAnswersTest {
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
-    void monitoringAsksByHttpOrByAWord() throws IOException {
+    void servesMetricsByHttpAndByPlainCommand() throws IOException {
         assertThat(answer("metrics")).startsWith("# HELP selvedge_health ");
         assertThat(answer("GET /metrics HTTP/1.1"))
                 .startsWith("HTTP/1.1 200 OK\r\n")
                 .contains("\r\n\r\n# HELP selvedge_health ");
     }
 
-    /**
-     * The CLI queries the authority with a GET line that has no HTTP version.
-     */
+    /** The CLI queries the authority with a GET line that has no HTTP version. */
     @Test
-    void aLineThatGetsIsNoRequestOfHttp() throws IOException {
+    void routesGetWithoutHttpVersionToAuthority() throws IOException {
         assertThat(answer("GET /v1/status"))
                 .startsWith("{\"error\":\"this node holds no authority");
         assertThat(answer("GET /v1/status HTTP/1.1")).startsWith("HTTP/1.1 404 ");
     }
 
     private String answer(String line) throws IOException {
-        var file = folder.resolve("node.conf");
+        var file = directory.resolve("node.conf");
         Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrolment = /e }");
-        var board = new StatusRegistry();
+        var statusRegistry = new StatusRegistry();
         var status =
                 new NodeStatus(
                         "node1",
-                        board,
+                        statusRegistry,
                         new OperationLedger(),
                         () -> Duration.ZERO,
                         () -> null,
-                        () -> Esp.AUTO,
+                        () -> EspBackend.AUTO,
                         Map::of);
         var http =
                 new MetricsServer(
-                        board, TreeMap::new, () -> status.metrics(new ProbeCounts(), folder));
-        var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, folder);
+                        statusRegistry,
+                        TreeMap::new,
+                        () -> status.metrics(new ProbeCounts(), directory));
+        var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, directory);
         try (var cluster =
                 new ClusterStarter(
                         NodeSettings.load(file),
                         identity,
-                        board,
+                        statusRegistry,
                         () -> false,
                         (_, _, _) -> List.of())) {
             return Node.answer(line, status, http, cluster);

@@ -21,10 +21,10 @@ import io.selvedge.node.core.NodeEffect.Pass;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.paths.PathsActor;
-import io.selvedge.node.replication.FabricActor;
+import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
-import io.selvedge.node.status.ChangeTimes;
+import io.selvedge.node.status.ChangeLatencies;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.node.uplinks.UplinksActor;
@@ -42,25 +42,23 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the flow of messages between the actors of the node agent.
- */
+/** Tests the flow of messages between the actors of the node agent. */
 class NodeGuardianTest {
-    private static final Duration MOMENT = Duration.ofMillis(200);
+    private static final Duration SHORT_WAIT = Duration.ofMillis(200);
     private static final Duration INTERVAL = Duration.ofSeconds(30);
 
     private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
     private final ManualTime time = ManualTime.get(kit.system());
-    private final TestProbe<FabricActor.Command> fabric = kit.createTestProbe();
+    private final TestProbe<ReplicationActor.Command> fabric = kit.createTestProbe();
     private final TestProbe<NodeEffect.Reconcile> machine = kit.createTestProbe();
     private final TestProbe<PathsActor.Command> paths = kit.createTestProbe();
     private final TestProbe<HealthActor.Command> health = kit.createTestProbe();
     private final TestProbe<ReportsActor.Command> reports = kit.createTestProbe();
     private final AtomicBoolean pathsFail = new AtomicBoolean();
     private final List<Report> reported = new CopyOnWriteArrayList<>();
-    private final AtomicReference<StatusRegistry.Decided> decided = new AtomicReference<>();
-    private final ChangeTimes changes = new ChangeTimes(() -> false);
-    private final SmallFabric small = new SmallFabric("127.0.85.0/24", 2);
+    private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
+    private final ChangeLatencies changes = new ChangeLatencies(() -> false);
+    private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
 
     @AfterEach
     void shutDown() {
@@ -68,90 +66,94 @@ class NodeGuardianTest {
     }
 
     @Test
-    void recordsLeadToAPlanAndAPlanToPathsAndGossip() {
+    void viewTriggersPlanAndAppliedPlanReachesOtherActors() {
         var guardian = spawn();
-        guardian.tell(happened(new NodeInput.Believed(small.view())));
+        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
         var plan = machine.receiveMessage().plan();
-        guardian.tell(happened(new NodeInput.MachineHolds(plan)));
-        expect(paths, new PathsActor.Keep(plan));
-        expect(fabric, new FabricActor.Bindable(small.address(1)));
-        expect(reports, new ReportsActor.Believe(small.view()));
-        expect(reports, new ReportsActor.Bindable(small.address(1)));
+        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+        expect(paths, new PathsActor.PlanApplied(plan));
+        expect(fabric, new ReplicationActor.AddressAssigned(smallFabric.address(1)));
+        expect(reports, new ReportsActor.UpdateView(smallFabric.view()));
+        expect(reports, new ReportsActor.AddressAssigned(smallFabric.address(1)));
         await().untilAsserted(() ->
-                assertThat(decided).hasValue(new StatusRegistry.Decided(small.view(), plan)));
+                assertThat(decided)
+                        .hasValue(new StatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
         assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
     }
 
     @Test
-    void anActorThatFailedIsToldAgain() {
+    void resendsPlanToRestartedActor() {
         var guardian = spawn();
-        guardian.tell(happened(new NodeInput.Believed(small.view())));
+        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
         var plan = machine.receiveMessage().plan();
         pathsFail.set(true);
-        guardian.tell(happened(new NodeInput.MachineHolds(plan)));
+        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
         await().untilAsserted(() -> {
             time.timePasses(Duration.ofSeconds(1)); // let the restart backoff elapse
-            paths.expectMessage(MOMENT, new PathsActor.Keep(plan));
+            paths.expectMessage(SHORT_WAIT, new PathsActor.PlanApplied(plan));
         });
         assertThat(pathsFail).isFalse();
     }
 
     @Test
-    void theMachineIsLookedAtAgainWhenItIsTime() {
+    void resyncsHostAfterInterval() {
         var guardian = spawn();
-        guardian.tell(happened(new NodeInput.Believed(small.view())));
+        guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
         var plan = machine.receiveMessage().plan();
-        guardian.tell(happened(new NodeInput.MachineFailed()));
-        guardian.tell(happened(new NodeInput.MachineDoubted()));
+        guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
+        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
         machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.CHANGE));
-        guardian.tell(happened(new NodeInput.MachineHolds(plan)));
-        paths.expectMessage(new PathsActor.Doubt());
-        paths.expectMessage(new PathsActor.Keep(plan));
-        health.expectMessage(new HealthActor.Keep(plan));
+        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+        paths.expectMessage(new PathsActor.RecheckRoutes());
+        paths.expectMessage(new PathsActor.PlanApplied(plan));
+        health.expectMessage(new HealthActor.PlanApplied(plan));
         time.timePasses(INTERVAL.minusMillis(1));
-        machine.expectNoMessage(MOMENT);
+        machine.expectNoMessage(SHORT_WAIT);
         time.timePasses(Duration.ofMillis(1));
         machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.DRIFT));
     }
 
     /**
-     * Neither a failed reconciliation nor a reconciliation without changes records a latency sample.
+     * Neither a failed reconciliation nor a reconciliation without changes records a latency
+     * sample.
      */
     @Test
-    void newsAreTimedUntilTheMachineHoldsThem() {
+    void measuresLatencyFromViewUpdateToAppliedPlan() {
         var guardian = spawn();
-        long came = System.nanoTime();
-        guardian.tell(new NodeGuardian.Happened(new NodeInput.Believed(small.view()), came));
+        long receivedAt = System.nanoTime();
+        guardian.tell(
+                new NodeGuardian.InputReceived(
+                        new NodeInput.ViewUpdated(smallFabric.view()), receivedAt));
         var plan = machine.receiveMessage().plan();
-        guardian.tell(happened(new NodeInput.MachineFailed()));
-        guardian.tell(happened(new NodeInput.MachineDoubted()));
+        guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
+        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
         machine.receiveMessage();
-        var held = new NodeInput.MachineHolds(plan);
-        guardian.tell(new NodeGuardian.Happened(held, came + 2_000_000_000));
-        guardian.tell(happened(new NodeInput.MachineDoubted()));
+        var applied = new NodeInput.PlanApplied(plan);
+        guardian.tell(new NodeGuardian.InputReceived(applied, receivedAt + 2_000_000_000));
+        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
         machine.receiveMessage();
-        guardian.tell(happened(new NodeInput.MachineHolds(plan)));
-        guardian.tell(happened(new NodeInput.MachineDoubted()));
+        guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+        guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
         machine.receiveMessage();
-        assertThat(changes.toKernel().upTo()).endsWith(1);
-        assertThat(changes.toKernel().seconds()).isEqualTo(2);
+        assertThat(changes.toKernel().cumulativeCounts()).endsWith(1);
+        assertThat(changes.toKernel().sumSeconds()).isEqualTo(2);
     }
 
     @Test
-    void whatTheAuthorityPublishedIsRepeated() {
+    void republishesAuthorityRecordsPeriodically() {
         var guardian = spawn();
-        guardian.tell(happened(new NodeInput.Published(small.records())));
-        fabric.expectMessage(new FabricActor.Publish(small.records()));
-        time.timePasses(NodeCore.PUBLISH_AGAIN);
-        fabric.expectMessage(new FabricActor.Publish(small.records()));
+        guardian.tell(inputMessage(new NodeInput.RecordsPublished(smallFabric.records())));
+        fabric.expectMessage(new ReplicationActor.Publish(smallFabric.records()));
+        time.timePasses(NodeCore.REPUBLISH_INTERVAL);
+        fabric.expectMessage(new ReplicationActor.Publish(smallFabric.records()));
     }
 
     @Test
-    void withoutSettingsNothingIsTakenAway() {
+    void doesNotReconcileWhenViewHasNoSettings() {
         var guardian = spawn();
-        var nothing = View.of(List.of(), small.signer(0).key());
-        guardian.tell(happened(new NodeInput.Believed(nothing)));
-        machine.expectNoMessage(MOMENT);
+        var emptyView = View.of(List.of(), smallFabric.signer(0).key());
+        guardian.tell(inputMessage(new NodeInput.ViewUpdated(emptyView)));
+        machine.expectNoMessage(SHORT_WAIT);
     }
 
     private ActorRef<NodeGuardian.Message> spawn() {
@@ -160,36 +162,35 @@ class NodeGuardianTest {
                         new IncrementalPlanner(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
                         INTERVAL,
                         Backoff.between(Duration.ofSeconds(1), INTERVAL));
-        return kit.spawn(NodeGuardian.create(core, new Probes()));
+        return kit.spawn(NodeGuardian.create(core, new ProbeChildren()));
     }
 
     /**
-     * Waits for the expected message and ignores other messages, because an actor that starts late receives some messages twice.
+     * Waits for the expected message and ignores other messages, because an actor that starts late
+     * receives some messages twice.
      */
-    private static <T> void expect(TestProbe<T> probe, T wanted) {
+    private static <T> void expect(TestProbe<T> probe, T expected) {
         probe.fishForMessage(
                 Duration.ofSeconds(5),
                 message ->
-                        message.equals(wanted)
+                        message.equals(expected)
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore());
     }
 
-    private static NodeGuardian.Message happened(NodeInput what) {
-        return new NodeGuardian.Happened(what);
+    private static NodeGuardian.Message inputMessage(NodeInput input) {
+        return new NodeGuardian.InputReceived(input);
     }
 
-    /**
-     * Replaces the guardian's child actors with test probes.
-     */
-    private final class Probes implements NodeGuardian.Family {
+    /** Replaces the guardian's child actors with test probes. */
+    private final class ProbeChildren implements NodeGuardian.Wiring {
         @Override
-        public Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core) {
+        public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
             return forward(fabric);
         }
 
         @Override
-        public Behavior<NodeEffect.Reconcile> machine(Consumer<NodeInput> core) {
+        public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
             return forward(machine);
         }
 
@@ -215,7 +216,7 @@ class NodeGuardianTest {
         }
 
         @Override
-        public Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core) {
+        public Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
             return Behaviors.ignore();
         }
 
@@ -225,24 +226,24 @@ class NodeGuardianTest {
         }
 
         @Override
-        public ChangeTimes changes() {
+        public ChangeLatencies changes() {
             return changes;
         }
 
         @Override
-        public void unplanned(@Nullable RuntimeException why) {}
+        public void onPlanFailure(@Nullable RuntimeException cause) {}
 
         @Override
-        public void overlapping(SortedMap<Cidr, Cidr> prefixes) {}
+        public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {}
 
         @Override
-        public void decided(View view, Plan plan) {
-            decided.set(new StatusRegistry.Decided(view, plan));
+        public void onPlanned(View view, Plan plan) {
+            decided.set(new StatusRegistry.ViewAndPlan(view, plan));
         }
 
         @Override
-        public void report(List<Report> told) {
-            reported.addAll(told);
+        public void report(List<Report> batch) {
+            reported.addAll(batch);
         }
 
         @Override

@@ -11,9 +11,10 @@ import org.junit.jupiter.api.Test;
 
 class StartingHealthTest {
     @Test
-    void aNodeWithPeersDoesNotCarryBeforeAnyOfThemWasLookedAt() {
-        var board = new StatusRegistry();
-        board.leave(new StatusRegistry.Machine(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
-        assertThat(board.health()).isEqualTo(Health.UNKNOWN);
+    void healthIsUnknownBeforeAnyPeerIsProbed() {
+        var statusRegistry = new StatusRegistry();
+        statusRegistry.publish(
+                new StatusRegistry.HostState(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+        assertThat(statusRegistry.health()).isEqualTo(Health.UNKNOWN);
     }
 }

@@ -19,119 +19,118 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the watchdog detects hung or dead threads and exits the process.
- */
+/** Tests that the watchdog detects hung or dead threads and exits the process. */
 class WatchdogTest {
-    private static final Duration HUNG = Duration.ofMinutes(1);
+    private static final Duration HANG_TIMEOUT = Duration.ofMinutes(1);
 
     private long now;
-    private final Heartbeats beats = new Heartbeats(() -> now);
+    private final Heartbeats heartbeats = new Heartbeats(() -> now);
     private final CompletableFuture<Void> begun = new CompletableFuture<>();
     private final List<String> systemd = new ArrayList<>();
-    private final List<String> ends = new ArrayList<>();
-    private Set<String> said = Set.of();
+    private final List<String> exitReasons = new ArrayList<>();
+    private Set<String> reportedHung = Set.of();
     private final Watchdog watchdog =
-            new Watchdog(new PlayedNode(), () -> now, systemd::add, ends::add);
+            new Watchdog(new FakeLivenessCheck(), () -> now, systemd::add, exitReasons::add);
 
     @Test
-    void p8_systemdIsToldWhenTheNodeHasBegunAndThatItLives() {
-        pass(Duration.ofSeconds(90), true);
+    void notifiesSystemdOfReadinessAndLiveness() {
+        advanceTime(Duration.ofSeconds(90), true);
         assertThat(systemd).containsOnly("WATCHDOG=1").hasSizeGreaterThan(3);
 
         begun.complete(null);
 
         assertThat(systemd).containsOnlyOnce("READY=1");
-        assertThat(ends).isEmpty();
+        assertThat(exitReasons).isEmpty();
     }
 
     @Test
-    void p8_aThreadThatStopsIsSaidWithinTenSecondsAndEndsTheProcessAfterAMinute() {
-        beats.beat("paths");
+    void reportsHungThreadInTenSecondsAndExitsAfterOneMinute() {
+        heartbeats.beat("paths");
 
-        pass(Duration.ofSeconds(10), false);
-        assertThat(said).containsExactly("paths");
-        pass(HUNG.minusSeconds(10), false);
-        assertThat(ends).isEmpty();
-        pass(Duration.ofSeconds(6), false);
+        advanceTime(Duration.ofSeconds(10), false);
+        assertThat(reportedHung).containsExactly("paths");
+        advanceTime(HANG_TIMEOUT.minusSeconds(10), false);
+        assertThat(exitReasons).isEmpty();
+        advanceTime(Duration.ofSeconds(6), false);
 
-        assertThat(ends).singleElement().asString().contains("paths");
+        assertThat(exitReasons).singleElement().asString().contains("paths");
     }
 
     @Test
-    void p8_aMachineThatWasFrozenGoesOn() {
-        beats.beat("paths");
+    void keepsRunningAfterHostWasSuspended() {
+        heartbeats.beat("paths");
         now += Duration.ofHours(1).toNanos();
 
-        pass(Duration.ofSeconds(4), false);
-        pass(HUNG, true);
+        advanceTime(Duration.ofSeconds(4), false);
+        advanceTime(HANG_TIMEOUT, true);
 
-        assertThat(ends).isEmpty();
-        assertThat(said).isEmpty();
+        assertThat(exitReasons).isEmpty();
+        assertThat(reportedHung).isEmpty();
     }
 
     @Test
-    void p8_aPartThatWasGivenUpEndsTheProcessWithinTenSeconds() {
-        beats.giveUp("health");
+    void exitsWithinTenSecondsWhenComponentFailsPermanently() {
+        heartbeats.markFailed("health");
 
-        pass(Duration.ofSeconds(10), true);
+        advanceTime(Duration.ofSeconds(10), true);
 
-        assertThat(ends).isNotEmpty();
+        assertThat(exitReasons).isNotEmpty();
     }
 
     @Test
-    void p8_anErrorInAnyThreadEndsTheJvm() throws IOException, InterruptedException {
+    void exitsJvmOnUncaughtErrorInAnyThread() throws IOException, InterruptedException {
         var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var process =
                 new ProcessBuilder(
                                 java,
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Overflowing.class.getName())
+                                StackOverflowProgram.class.getName())
                         .redirectErrorStream(true)
                         .start();
 
-        var words = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-        assertThat(process.waitFor()).as(words).isEqualTo(ExitCode.HUNG.code());
-        assertThat(words).contains("thread 'watcher' died");
+        assertThat(process.waitFor()).as(output).isEqualTo(ExitCode.HUNG.code());
+        assertThat(output).contains("thread 'watcher' died");
     }
 
-    private void pass(Duration time, boolean beating) {
+    private void advanceTime(Duration time, boolean beating) {
         for (long end = now + time.toNanos(); now < end; ) {
-            now += Watchdog.LOOK.toNanos();
+            now += Watchdog.CHECK_INTERVAL.toNanos();
             if (beating) {
-                beats.beat("paths");
+                heartbeats.beat("paths");
             }
-            watchdog.look();
+            watchdog.check();
         }
     }
 
-    private final class PlayedNode implements LivenessCheck {
+    private final class FakeLivenessCheck implements LivenessCheck {
         @Override
-        public CompletionStage<Void> begun() {
+        public CompletionStage<Void> started() {
             return begun;
         }
 
         @Override
         public SortedMap<String, Duration> hung() {
-            return beats.silentFor(HUNG);
+            return heartbeats.overdue(HANG_TIMEOUT);
         }
 
         @Override
-        public void sayHung(Duration patience) {
-            said = beats.silentFor(patience).keySet();
+        public void reportHung(Duration threshold) {
+            reportedHung = heartbeats.overdue(threshold).keySet();
         }
     }
 
     /**
-     * A program with a background thread that throws {@link StackOverflowError}, while its main thread would exit normally.
+     * A program with a background thread that throws {@link StackOverflowError}, while its main
+     * thread would exit normally.
      */
-    static final class Overflowing {
-        private Overflowing() {}
+    static final class StackOverflowProgram {
+        private StackOverflowProgram() {}
 
         public static void main(String[] args) throws InterruptedException {
-            Watchdog.guardThreads();
+            Watchdog.haltOnUncaughtException();
             Thread.ofPlatform()
                     .name("watcher")
                     .start(() -> {

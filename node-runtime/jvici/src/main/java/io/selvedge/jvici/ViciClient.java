@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.jvici;
 
-import io.selvedge.jvici.Packet.Kind;
+import io.selvedge.jvici.ViciPacket.Kind;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
@@ -16,61 +16,73 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends VICI commands to one strongSwan daemon over a persistent connection, which is opened on first use.
- * <p>Thread-safe. Calls are serialized, because the protocol allows only one command at a time. After a connection failure, the next call reconnects. A command is resent only if the daemon cannot have received it.
+ * Sends VICI commands to one strongSwan daemon over a persistent connection, which is opened on
+ * first use.
+ *
+ * <p>Thread-safe. Calls are serialized, because the protocol allows only one command at a time.
+ * After a connection failure, the next call reconnects. A command is resent only if the daemon
+ * cannot have received it.
  */
 public final class ViciClient implements AutoCloseable {
     /**
-     * The maximum number of events in one streamed response, which is more than any daemon legitimately sends.
+     * The maximum number of events in one streamed response, which is more than any daemon
+     * legitimately sends.
      */
-    static final int STREAMED_MAX = 100_000;
+    static final int MAX_STREAMED_EVENTS = 100_000;
 
     private final Path socket;
     private final Duration timeout;
-    private final ReentrantLock turn = new ReentrantLock();
+    private final ReentrantLock lock = new ReentrantLock();
     private final Set<String> registered = new HashSet<>();
-    private @Nullable Wire wire;
+    private @Nullable ViciConnection connection;
 
     /**
      * Creates a client without connecting to the daemon.
-     * @param timeout the timeout for connecting, for each response, and for each packet of a streamed response
+     *
+     * @param timeout the timeout for connecting, for each response, and for each packet of a
+     *     streamed response
      */
     public ViciClient(Path socket, Duration timeout) {
         this.socket = socket;
         this.timeout = timeout;
     }
 
-    public Message call(String command) throws IOException {
-        return call(command, Message.EMPTY);
+    public ViciMessage call(String command) throws IOException {
+        return call(command, ViciMessage.EMPTY);
     }
 
     /**
      * Sends a command and returns the daemon's response.
-     * @throws ViciRefusal if the response has {@code success = no}, or the command is unknown
+     *
+     * @throws ViciCommandException if the response has {@code success = no}, or the command is
+     *     unknown
      */
-    public Message call(String command, Message request) throws IOException {
-        turn.lock();
+    public ViciMessage call(String command, ViciMessage request) throws IOException {
+        lock.lock();
         try {
-            send(new Packet(Kind.COMMAND, command, request));
-            return response(command, expectNoEvents(command));
+            send(new ViciPacket(Kind.COMMAND, command, request));
+            return response(command, receiveSkippingEvents(command));
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 
     /**
-     * Sends a command and returns, in order, the events that the daemon streams before its response.
+     * Sends a command and returns, in order, the events that the daemon streams before its
+     * response.
      */
-    public List<Message> stream(String command, String event, Message request) throws IOException {
-        turn.lock();
+    public List<ViciMessage> stream(String command, String event, ViciMessage request)
+            throws IOException {
+        lock.lock();
         try {
-            ask(new Packet(Kind.COMMAND, command, request), event);
-            var streamed = new ArrayList<Message>();
+            sendStreaming(new ViciPacket(Kind.COMMAND, command, request), event);
+            var streamed = new ArrayList<ViciMessage>();
             var packet = receive(command);
             while (packet.kind() == Kind.EVENT) {
-                if (streamed.size() == STREAMED_MAX) {
-                    drop();
-                    throw new ProtocolException(command + ": the IKE daemon streamed too many events");
+                if (streamed.size() == MAX_STREAMED_EVENTS) {
+                    disconnect();
+                    throw new ProtocolException(
+                            command + ": the IKE daemon streamed too many events");
                 }
                 streamed.add(packet.message());
                 packet = receive(command);
@@ -78,66 +90,71 @@ public final class ViciClient implements AutoCloseable {
             response(command, packet);
             return streamed;
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 
     /**
-     * Sends a streaming command, registering for its event once per connection. The daemon streams events only to registered clients.
+     * Sends a streaming command, registering for its event once per connection. The daemon streams
+     * events only to registered clients.
      */
-    private void ask(Packet question, String event) throws IOException {
-        var kept = wire;
-        if (kept != null && registered.contains(event)) {
+    private void sendStreaming(ViciPacket request, String event) throws IOException {
+        var existing = connection;
+        if (existing != null && registered.contains(event)) {
             try {
-                kept.write(question);
+                existing.write(request);
                 return;
-            } catch (IOException goneSinceTheLastCall) {
-                drop();
+            } catch (IOException stale) {
+                disconnect();
             }
         }
-        send(Packet.of(Kind.EVENT_REGISTER, event));
-        confirm(event);
+        send(ViciPacket.of(Kind.EVENT_REGISTER, event));
+        awaitConfirmation(event);
         registered.add(event);
-        send(question);
+        send(request);
     }
 
     /**
-     * Subscribes to events on a separate connection. The subscription survives daemon restarts and lasts until it is closed.
+     * Subscribes to events on a separate connection. The subscription survives daemon restarts and
+     * lasts until it is closed.
      */
-    public ViciEvents listen(List<String> events, ViciEvents.Listener listener) {
-        return ViciEvents.start(socket, events, listener);
+    public ViciSubscription listen(List<String> events, ViciSubscription.Listener listener) {
+        return ViciSubscription.start(socket, events, listener);
     }
 
-    private void confirm(String event) throws IOException {
+    private void awaitConfirmation(String event) throws IOException {
         var packet = receive(event);
         if (packet.kind() == Kind.EVENT_UNKNOWN) {
-            throw new ViciRefusal(event, "the IKE daemon does not support this event");
+            throw new ViciCommandException(event, "the IKE daemon does not support this event");
         }
         if (packet.kind() != Kind.EVENT_CONFIRM) {
             throw unexpected(event, packet);
         }
     }
 
-    private Message response(String command, Packet packet) throws IOException {
+    private ViciMessage response(String command, ViciPacket packet) throws IOException {
         return switch (packet.kind()) {
             case RESPONSE -> {
                 if ("no".equals(packet.message().text("success"))) {
-                    throw new ViciRefusal(
-                            command, packet.message().text("errmsg", "rejected without an error message"));
+                    throw new ViciCommandException(
+                            command,
+                            packet.message().text("errmsg", "rejected without an error message"));
                 }
                 yield packet.message();
             }
             case COMMAND_UNKNOWN ->
-                    throw new ViciRefusal(command, "the IKE daemon does not support this command");
+                    throw new ViciCommandException(
+                            command, "the IKE daemon does not support this command");
             case COMMAND, EVENT_REGISTER, EVENT_UNREGISTER, EVENT_CONFIRM, EVENT_UNKNOWN, EVENT ->
                     throw unexpected(command, packet);
         };
     }
 
     /**
-     * Returns the next packet that is not an event. Stray events are possible because an event stays registered after a streaming command was rejected.
+     * Returns the next packet that is not an event. Stray events are possible because an event
+     * stays registered after a streaming command was rejected.
      */
-    private Packet expectNoEvents(String command) throws IOException {
+    private ViciPacket receiveSkippingEvents(String command) throws IOException {
         var packet = receive(command);
         while (packet.kind() == Kind.EVENT) {
             packet = receive(command);
@@ -145,70 +162,68 @@ public final class ViciClient implements AutoCloseable {
         return packet;
     }
 
-    private ProtocolException unexpected(String what, Packet packet) {
-        drop();
-        return new ProtocolException(what + ": unexpected VICI packet " + packet.kind());
+    private ProtocolException unexpected(String operation, ViciPacket packet) {
+        disconnect();
+        return new ProtocolException(operation + ": unexpected VICI packet " + packet.kind());
     }
 
-    private void send(Packet packet) throws IOException {
-        var kept = wire;
-        if (kept != null) {
+    private void send(ViciPacket packet) throws IOException {
+        var existing = connection;
+        if (existing != null) {
             try {
-                kept.write(packet);
+                existing.write(packet);
                 return;
-            } catch (IOException goneSinceTheLastCall) {
-                drop();
+            } catch (IOException stale) {
+                disconnect();
             }
         }
-        var fresh = Wire.connect(socket, timeout);
-        wire = fresh;
+        var opened = ViciConnection.connect(socket, timeout);
+        connection = opened;
         try {
-            fresh.write(packet);
-        } catch (IOException gone) {
-            drop();
-            throw gone;
+            opened.write(packet);
+        } catch (IOException failure) {
+            disconnect();
+            throw failure;
         }
     }
 
-    private Packet receive(String command) throws IOException {
-        var open = wire;
+    private ViciPacket receive(String command) throws IOException {
+        var open = connection;
         if (open == null) {
             throw new IOException(command + ": the connection is closed");
         }
         try {
             return open.read(timeout);
-        } catch (SocketTimeoutException late) {
-            drop();
+        } catch (SocketTimeoutException timedOut) {
+            disconnect();
             throw new IOException(
                     "%s: %s on %s; check whether the IKE daemon is suspended or overloaded"
-                            .formatted(command, late.getMessage(), socket),
-                    late);
-        } catch (IOException gone) {
-            drop();
+                            .formatted(command, timedOut.getMessage(), socket),
+                    timedOut);
+        } catch (IOException failure) {
+            disconnect();
             throw new IOException(
-                    "%s: %s (%s)".formatted(command, gone.getMessage(), socket), gone);
+                    "%s: %s (%s)".formatted(command, failure.getMessage(), socket), failure);
         }
     }
 
-    private void drop() {
-        var open = wire;
-        wire = null;
+    private void disconnect() {
+        var open = connection;
+        connection = null;
         registered.clear();
         if (open != null) {
             open.close();
         }
     }
 
-    /**
-     * Closes the connection to the daemon. A later call opens a new connection.
-     */
+    /** Closes the connection to the daemon. A later call opens a new connection. */
     @Override
     public void close() {
-        turn.lock();
+        lock.lock();
         try {
-            drop();
+            disconnect();
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.jvici;
 
-import io.selvedge.jvici.Packet.Kind;
+import io.selvedge.jvici.ViciPacket.Kind;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -22,10 +22,11 @@ import java.util.function.Function;
  * A fake strongSwan daemon that serves the VICI protocol on a Unix socket, with canned responses.
  */
 final class FakeDaemon implements AutoCloseable {
-    final List<Packet> received = new CopyOnWriteArrayList<>();
-    private final Map<String, Function<Message, Message>> commands = new ConcurrentHashMap<>();
-    private final Map<String, List<Packet>> streams = new ConcurrentHashMap<>();
-    private final Map<Wire, Set<String>> clients = new ConcurrentHashMap<>();
+    final List<ViciPacket> received = new CopyOnWriteArrayList<>();
+    private final Map<String, Function<ViciMessage, ViciMessage>> commands =
+            new ConcurrentHashMap<>();
+    private final Map<String, List<ViciPacket>> streams = new ConcurrentHashMap<>();
+    private final Map<ViciConnection, Set<String>> clients = new ConcurrentHashMap<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private final Set<String> events;
     private final ServerSocketChannel server;
@@ -40,23 +41,21 @@ final class FakeDaemon implements AutoCloseable {
         Thread.ofVirtual().start(this::accept);
     }
 
-    FakeDaemon answer(String command, Function<Message, Message> answer) {
+    FakeDaemon answer(String command, Function<ViciMessage, ViciMessage> answer) {
         commands.put(command, answer);
         return this;
     }
 
-    /**
-     * Makes the daemon send the given events before its response to the command.
-     */
-    FakeDaemon stream(String command, List<Packet> before) {
+    /** Makes the daemon send the given events before its response to the command. */
+    FakeDaemon stream(String command, List<ViciPacket> before) {
         streams.put(command, before);
-        return answer(command, _ -> Message.EMPTY);
+        return answer(command, _ -> ViciMessage.EMPTY);
     }
 
-    void raise(String event, Message message) throws IOException {
+    void raise(String event, ViciMessage message) throws IOException {
         for (var client : clients.entrySet()) {
             if (client.getValue().contains(event)) {
-                client.getKey().write(new Packet(Kind.EVENT, event, message));
+                client.getKey().write(new ViciPacket(Kind.EVENT, event, message));
             }
         }
     }
@@ -66,10 +65,11 @@ final class FakeDaemon implements AutoCloseable {
     }
 
     /**
-     * Closes all client connections but keeps listening. Waits for the reader threads, because a socket is only fully closed when its reader has exited.
+     * Closes all client connections but keeps listening. Waits for the reader threads, because a
+     * socket is only fully closed when its reader has exited.
      */
-    void hangUp() {
-        clients.keySet().forEach(Wire::close);
+    void disconnectClients() {
+        clients.keySet().forEach(ViciConnection::close);
         clients.clear();
         for (var thread : threads) {
             try {
@@ -83,7 +83,7 @@ final class FakeDaemon implements AutoCloseable {
     private void accept() {
         try {
             while (server.isOpen()) {
-                var wire = Wire.of(server.accept());
+                var wire = ViciConnection.of(server.accept());
                 clients.put(wire, ConcurrentHashMap.newKeySet());
                 threads.add(Thread.ofVirtual().start(() -> serve(wire)));
             }
@@ -92,7 +92,7 @@ final class FakeDaemon implements AutoCloseable {
         }
     }
 
-    private void serve(Wire wire) {
+    private void serve(ViciConnection wire) {
         var registered = clients.getOrDefault(wire, new HashSet<>());
         try {
             while (true) {
@@ -104,11 +104,12 @@ final class FakeDaemon implements AutoCloseable {
                         if (known) {
                             registered.add(packet.name());
                         }
-                        wire.write(Packet.of(known ? Kind.EVENT_CONFIRM : Kind.EVENT_UNKNOWN, ""));
+                        wire.write(
+                                ViciPacket.of(known ? Kind.EVENT_CONFIRM : Kind.EVENT_UNKNOWN, ""));
                     }
                     case EVENT_UNREGISTER -> {
                         registered.remove(packet.name());
-                        wire.write(Packet.of(Kind.EVENT_CONFIRM, ""));
+                        wire.write(ViciPacket.of(Kind.EVENT_CONFIRM, ""));
                     }
                     case COMMAND -> command(wire, packet);
                     default -> throw new IOException("unexpected " + packet);
@@ -119,22 +120,22 @@ final class FakeDaemon implements AutoCloseable {
         }
     }
 
-    private void command(Wire wire, Packet packet) throws IOException {
+    private void command(ViciConnection wire, ViciPacket packet) throws IOException {
         var answer = commands.get(packet.name());
         if (answer == null) {
-            wire.write(Packet.of(Kind.COMMAND_UNKNOWN, ""));
+            wire.write(ViciPacket.of(Kind.COMMAND_UNKNOWN, ""));
             return;
         }
         for (var event : streams.getOrDefault(packet.name(), List.of())) {
             wire.write(event);
         }
-        wire.write(new Packet(Kind.RESPONSE, "", answer.apply(packet.message())));
+        wire.write(new ViciPacket(Kind.RESPONSE, "", answer.apply(packet.message())));
     }
 
     @Override
     public void close() throws IOException {
         server.close();
-        hangUp();
+        disconnectClients();
         Files.deleteIfExists(socket);
     }
 }

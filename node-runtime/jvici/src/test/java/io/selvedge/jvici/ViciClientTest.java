@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.jvici.Packet.Kind;
+import io.selvedge.jvici.ViciPacket.Kind;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class ViciClientTest {
-    private static final Message YES = Message.builder().put("success", "yes").build();
+    private static final ViciMessage YES = ViciMessage.builder().put("success", "yes").build();
 
     @TempDir Path dir;
     private Path socket;
@@ -41,7 +41,7 @@ class ViciClientTest {
 
     private FakeDaemon daemon() throws IOException {
         return new FakeDaemon(socket, "list-sa", "ike-updown", "child-updown")
-                .answer("version", _ -> Message.builder().put("version", "5.9.8").build())
+                .answer("version", _ -> ViciMessage.builder().put("version", "5.9.8").build())
                 .answer("echo", request -> request);
     }
 
@@ -52,36 +52,40 @@ class ViciClientTest {
     }
 
     @Test
-    void callsAndAnswers() throws IOException {
-        var request = Message.builder().put("data", new byte[] {0, 1, -1}).build();
+    void returnsResponseToCommand() throws IOException {
+        var request = ViciMessage.builder().put("data", new byte[] {0, 1, -1}).build();
 
         assertThat(client.call("version").text("version")).isEqualTo("5.9.8");
         assertThat(client.call("echo", request)).isEqualTo(request);
     }
 
     @Test
-    void aRefusalCarriesTheDaemonsWords() {
+    void includesDaemonErrorInException() {
         daemon.answer(
                 "load-conn",
-                _ -> Message.builder().put("success", "no").put("errmsg", "bad proposal").build());
+                _ ->
+                        ViciMessage.builder()
+                                .put("success", "no")
+                                .put("errmsg", "bad proposal")
+                                .build());
 
         assertThatThrownBy(() -> client.call("load-conn"))
-                .isInstanceOf(ViciRefusal.class)
+                .isInstanceOf(ViciCommandException.class)
                 .hasMessage("load-conn: bad proposal");
         assertThatThrownBy(() -> client.call("nonsense"))
-                .isInstanceOf(ViciRefusal.class)
+                .isInstanceOf(ViciCommandException.class)
                 .hasMessageContaining("knows no such command");
     }
 
     @Test
     @Timeout(60)
-    void aDaemonThatTakesNobodyInIsNotWaitedForWhenItsQueueIsFull() throws IOException {
+    void timesOutWhenDaemonAcceptQueueIsFull() throws IOException {
         var hung = dir.resolve("hung");
         try (var listening = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             listening.bind(UnixDomainSocketAddress.of(hung), 1);
             for (int i = 0; i < 5; i++) {
-                try (var asking = new ViciClient(hung, Duration.ofMillis(100))) {
-                    assertThatThrownBy(() -> asking.call("version"))
+                try (var caller = new ViciClient(hung, Duration.ofMillis(100))) {
+                    assertThatThrownBy(() -> caller.call("version"))
                             .isInstanceOf(IOException.class)
                             .hasMessageContaining("no answer within 100 ms");
                 }
@@ -90,47 +94,49 @@ class ViciClientTest {
     }
 
     @Test
-    void streamsWhatComesBeforeTheAnswer() throws IOException {
-        var one = Message.builder().put("n", "1").build();
-        var two = Message.builder().put("n", "2").build();
+    void collectsEventsStreamedBeforeResponse() throws IOException {
+        var one = ViciMessage.builder().put("n", "1").build();
+        var two = ViciMessage.builder().put("n", "2").build();
         daemon.stream(
                 "list-sas",
                 List.of(
-                        new Packet(Kind.EVENT, "list-sa", one),
-                        new Packet(Kind.EVENT, "list-sa", two)));
+                        new ViciPacket(Kind.EVENT, "list-sa", one),
+                        new ViciPacket(Kind.EVENT, "list-sa", two)));
 
-        assertThat(client.stream("list-sas", "list-sa", Message.EMPTY)).containsExactly(one, two);
-        assertThat(client.stream("list-sas", "list-sa", Message.EMPTY)).containsExactly(one, two);
+        assertThat(client.stream("list-sas", "list-sa", ViciMessage.EMPTY))
+                .containsExactly(one, two);
+        assertThat(client.stream("list-sas", "list-sa", ViciMessage.EMPTY))
+                .containsExactly(one, two);
         assertThat(daemon.received.stream().filter(packet -> packet.kind() == Kind.EVENT_REGISTER))
                 .hasSize(1);
         assertThat(client.call("version").text("version")).isEqualTo("5.9.8");
-        assertThatThrownBy(() -> client.stream("list-sas", "no-such", Message.EMPTY))
-                .isInstanceOf(ViciRefusal.class);
+        assertThatThrownBy(() -> client.stream("list-sas", "no-such", ViciMessage.EMPTY))
+                .isInstanceOf(ViciCommandException.class);
     }
 
     @Test
-    void aStreamWithoutEndIsNotHeardToItsEnd() throws IOException {
-        var one = new Packet(Kind.EVENT, "list-sa", Message.EMPTY);
-        daemon.stream("list-sas", Collections.nCopies(ViciClient.STREAMED_MAX + 1, one));
-        assertThatThrownBy(() -> client.stream("list-sas", "list-sa", Message.EMPTY))
+    void abortsStreamThatExceedsEventLimit() throws IOException {
+        var one = new ViciPacket(Kind.EVENT, "list-sa", ViciMessage.EMPTY);
+        daemon.stream("list-sas", Collections.nCopies(ViciClient.MAX_STREAMED_EVENTS + 1, one));
+        assertThatThrownBy(() -> client.stream("list-sas", "list-sa", ViciMessage.EMPTY))
                 .hasMessageContaining("does not end");
         assertThat(client.call("version").text("version")).isEqualTo("5.9.8");
     }
 
     @Test
-    void registersAnewForAStreamAfterARestart() throws IOException {
-        var sa = new Packet(Kind.EVENT, "list-sa", Message.EMPTY);
+    void reregistersForStreamAfterDaemonRestart() throws IOException {
+        var sa = new ViciPacket(Kind.EVENT, "list-sa", ViciMessage.EMPTY);
         daemon.stream("list-sas", List.of(sa));
-        client.stream("list-sas", "list-sa", Message.EMPTY);
+        client.stream("list-sas", "list-sa", ViciMessage.EMPTY);
         daemon.close();
         daemon = daemon().stream("list-sas", List.of(sa));
 
-        assertThat(client.stream("list-sas", "list-sa", Message.EMPTY)).hasSize(1);
+        assertThat(client.stream("list-sas", "list-sa", ViciMessage.EMPTY)).hasSize(1);
         assertThat(daemon.listening("list-sa")).isTrue();
     }
 
     @Test
-    void opensAgainAfterTheDaemonRestarted() throws IOException {
+    void reconnectsAfterDaemonRestart() throws IOException {
         client.call("version");
         daemon.close();
         assertThatThrownBy(() -> client.call("version"))
@@ -143,7 +149,7 @@ class ViciClientTest {
     }
 
     @Test
-    void aRestartBetweenTwoCallsIsNotNoticed() throws IOException {
+    void reconnectsTransparentlyBetweenCalls() throws IOException {
         client.call("version");
         daemon.close();
         daemon = daemon();
@@ -152,21 +158,21 @@ class ViciClientTest {
     }
 
     @Test
-    void givesUpWaitingAndOpensAgain() throws IOException {
+    void reconnectsAfterTimeout() throws IOException {
         var hang = new CountDownLatch(1);
         var calls = new AtomicInteger();
         daemon.answer("slow", _ -> calls.getAndIncrement() == 0 ? hanging(hang) : YES);
-        try (var hasty = new ViciClient(socket, Duration.ofMillis(200))) {
-            assertThatThrownBy(() -> hasty.call("slow"))
+        try (var shortTimeoutClient = new ViciClient(socket, Duration.ofMillis(200))) {
+            assertThatThrownBy(() -> shortTimeoutClient.call("slow"))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("slow: no answer within 200 ms");
-            assertThat(hasty.call("slow")).isEqualTo(YES);
+            assertThat(shortTimeoutClient.call("slow")).isEqualTo(YES);
         } finally {
             hang.countDown();
         }
     }
 
-    private static Message hanging(CountDownLatch latch) {
+    private static ViciMessage hanging(CountDownLatch latch) {
         try {
             latch.await();
         } catch (InterruptedException stopped) {
@@ -176,14 +182,14 @@ class ViciClientTest {
     }
 
     @Test
-    void hearsEventsAndRegistersAgain() throws IOException {
-        var heard = new CopyOnWriteArrayList<String>();
+    void deliversEventsAndReregistersAfterDisconnect() throws IOException {
+        var received = new CopyOnWriteArrayList<String>();
         var connected = new AtomicInteger();
         var listener =
-                new ViciEvents.Listener() {
+                new ViciSubscription.Listener() {
                     @Override
-                    public void event(String name, Message message) {
-                        heard.add(name + " " + message.text("up"));
+                    public void event(String name, ViciMessage message) {
+                        received.add(name + " " + message.text("up"));
                         if ("bug".equals(message.text("up"))) {
                             throw new IllegalStateException("injected listener failure");
                         }
@@ -196,15 +202,15 @@ class ViciClientTest {
                 };
         try (var _ = client.listen(List.of("ike-updown", "child-updown"), listener)) {
             await().until(() -> connected.get() == 1);
-            daemon.raise("ike-updown", Message.builder().put("up", "bug").build());
-            daemon.raise("child-updown", Message.EMPTY);
+            daemon.raise("ike-updown", ViciMessage.builder().put("up", "bug").build());
+            daemon.raise("child-updown", ViciMessage.EMPTY);
             await().untilAsserted(() ->
-                    assertThat(heard).containsExactly("ike-updown bug", "child-updown null"));
+                    assertThat(received).containsExactly("ike-updown bug", "child-updown null"));
 
-            daemon.hangUp();
+            daemon.disconnectClients();
             await().until(() -> connected.get() == 2);
-            daemon.raise("ike-updown", Message.builder().put("up", "yes").build());
-            await().untilAsserted(() -> assertThat(heard).hasSize(3));
+            daemon.raise("ike-updown", ViciMessage.builder().put("up", "yes").build());
+            await().untilAsserted(() -> assertThat(received).hasSize(3));
         }
         await().until(() -> !daemon.listening("ike-updown"));
     }

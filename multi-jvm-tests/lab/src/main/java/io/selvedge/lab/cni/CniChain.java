@@ -3,7 +3,7 @@
 package io.selvedge.lab.cni;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,21 +16,23 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Runs the plugins of a CNI configuration list, as version 0.4.0 of the CNI specification requires of a container runtime. Each plugin receives the network name, the CNI version, its own configuration and the result of the previous plugin. Results are cached in the format of libcni.
+ * Runs the plugins of a CNI configuration list, as version 0.4.0 of the CNI specification requires
+ * of a container runtime. Each plugin receives the network name, the CNI version, its own
+ * configuration and the result of the previous plugin. Results are cached in the format of libcni.
+ *
  * @param conflist the configuration list, which is read again for each call
  * @param plugins the directory that contains the plugin binaries
  * @param commands runs commands on the node, for example with the prefix {@code ip netns exec NODE}
  */
-public record CniChain(Path conflist, Path plugins, Path results, Commands commands) {
-    /**
-     * The directory in which Debian installs the CNI plugins.
-     */
-    public static final Path DEBIAN = Path.of("/usr/lib/cni");
+public record CniChain(Path conflist, Path plugins, Path results, CommandRunner commands) {
+    /** The directory in which Debian installs the CNI plugins. */
+    public static final Path DEBIAN_PLUGIN_DIR = Path.of("/usr/lib/cni");
 
     private static final String DEVICE = "eth0";
 
     /**
-     * A pod in the Kubernetes namespace {@code default}, with the id of its sandbox and the path of its network namespace.
+     * A pod in the Kubernetes namespace {@code default}, with the id of its sandbox and the path of
+     * its network namespace.
      */
     public record Sandbox(String pod, String id, Path netns) {
         private List<List<String>> arguments() {
@@ -42,21 +44,19 @@ public record CniChain(Path conflist, Path plugins, Path results, Commands comma
     }
 
     public CniChain(Path conflist, Path plugins, Path results, List<String> commandPrefix) {
-        this(conflist, plugins, results, new Commands(commandPrefix));
+        this(conflist, plugins, results, new CommandRunner(commandPrefix));
     }
 
-    /**
-     * Attaches a pod to the network (CNI ADD) and returns the assigned addresses.
-     */
+    /** Attaches a pod to the network (CNI ADD) and returns the assigned addresses. */
     public CniResult add(Sandbox sandbox) throws IOException {
         Map<String, Object> result = Map.of();
         var list = JSON.std.mapFrom(Files.readString(conflist));
-        for (var plugin : objects(list)) {
+        for (var plugin : pluginConfigs(list)) {
             result = JSON.std.mapFrom(run("ADD", list, plugin, result, sandbox));
         }
         Files.createDirectories(results);
         Files.writeString(
-                cached(list, sandbox),
+                cacheFile(list, sandbox),
                 JSON.std.asString(
                         Map.of(
                                 "kind",
@@ -70,18 +70,16 @@ public record CniChain(Path conflist, Path plugins, Path results, Commands comma
         return read(result);
     }
 
-    /**
-     * Detaches a pod from the network (CNI DEL). Succeeds if the pod is not attached.
-     */
+    /** Detaches a pod from the network (CNI DEL). Succeeds if the pod is not attached. */
     public void del(Sandbox sandbox) throws IOException {
         var list = JSON.std.mapFrom(Files.readString(conflist));
-        for (var plugin : objects(list).reversed()) {
+        for (var plugin : pluginConfigs(list).reversed()) {
             run("DEL", list, plugin, Map.of(), sandbox);
         }
-        Files.deleteIfExists(cached(list, sandbox));
+        Files.deleteIfExists(cacheFile(list, sandbox));
     }
 
-    private Path cached(Map<String, Object> list, Sandbox sandbox) {
+    private Path cacheFile(Map<String, Object> list, Sandbox sandbox) {
         return results.resolve(list.get("name") + "-" + sandbox.id() + "-" + DEVICE);
     }
 
@@ -123,10 +121,10 @@ public record CniChain(Path conflist, Path plugins, Path results, Commands comma
         return output.stdout();
     }
 
-    private static List<Map<?, ?>> objects(Map<String, Object> list) {
+    private static List<Map<?, ?>> pluginConfigs(Map<String, Object> list) {
         var plugins = new ArrayList<Map<?, ?>>();
-        if (list.get("plugins") instanceof List<?> objects) {
-            objects.forEach(each -> plugins.add((Map<?, ?>) each));
+        if (list.get("plugins") instanceof List<?> pluginConfigs) {
+            pluginConfigs.forEach(each -> plugins.add((Map<?, ?>) each));
         }
         return plugins;
     }

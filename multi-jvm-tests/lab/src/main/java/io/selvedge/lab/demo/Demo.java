@@ -5,63 +5,65 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defines the steps of the demo and runs them in order. After a failed step, diagnostics are saved and the remaining steps still run, unless the lab could not be started. Any clear-text packet fails the demo.
+ * Defines the steps of the demo and runs them in order. After a failed step, diagnostics are saved
+ * and the remaining steps still run, unless the lab could not be started. Any clear-text packet
+ * fails the demo.
  */
 final class Demo {
-    private final Progress progress;
-    private final DemoStage stage;
+    private final ProgressPrinter progress;
+    private final DemoContext context;
     private final List<DemoStep> steps;
 
     Demo(
             LabSession session,
             Path manifests,
-            Duration cut,
+            Duration outageDuration,
             List<String> restarts,
-            Progress progress) {
+            ProgressPrinter progress) {
         this.progress = progress;
-        this.stage = new DemoStage(progress);
+        this.context = new DemoContext(progress);
         this.steps =
                 new ArrayList<>(
                         List.of(
-                                new BringUp(session, manifests),
-                                new ByRelay(),
-                                new TakeOver(),
-                                new PingMatrix(),
-                                new NearestFirst(),
-                                new NearestName(false),
-                                new WithoutCloud(cut),
-                                new PodComesBack(),
-                                new NearestName(true),
-                                new CloudBack()));
+                                new StartLabStep(session, manifests),
+                                new RelayStep(),
+                                new DirectPathStep(),
+                                new PingMatrixStep(),
+                                new NearestEndpointStep(),
+                                new NearestDnsStep(false),
+                                new CloudOutageStep(outageDuration),
+                                new PodRestartStep(),
+                                new NearestDnsStep(true),
+                                new CloudRecoveryStep()));
         if (session.hasKubernetes()) {
-            steps.add(new NewCommunity());
+            steps.add(new NewCommunityStep());
         }
-        restarts.forEach(node -> steps.add(new Restart(node)));
-        steps.add(new ClearText());
+        restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
+        steps.add(new ClearTextStep());
     }
 
     DemoReport run() {
-        var autopsy = new FailureEvidence(progress);
+        var diagnostics = new FailureDiagnostics(progress);
         var results = new ArrayList<DemoReport.Result>();
         for (var step : steps) {
             var result = run(step);
             results.add(result);
-            if (!stage.hasLab()) {
+            if (!context.hasLab()) {
                 return new DemoReport(results, -1, 0, 0);
             }
             if (!result.ok()) {
-                autopsy.failed(stage.lab(), results.size());
+                diagnostics.recordFailure(context.lab(), results.size());
             }
         }
-        autopsy.close(stage.lab());
-        return new DemoReport(results, clearTextPackets(), stage.sent(), stage.lost());
+        diagnostics.close(context.lab());
+        return new DemoReport(results, clearTextPackets(), context.sent(), context.lost());
     }
 
     private DemoReport.Result run(DemoStep step) {
@@ -70,7 +72,7 @@ final class Demo {
         boolean ok = false;
         String detail;
         try {
-            detail = step.run(stage);
+            detail = step.run(context);
             ok = true;
         } catch (LabException failed) {
             if (Thread.currentThread().isInterrupted()) {
@@ -78,7 +80,7 @@ final class Demo {
             }
             detail = String.valueOf(failed.getMessage());
         } finally {
-            stage.endPings();
+            context.killPingers();
         }
         double seconds = Math.round((System.nanoTime() - start) / 1e8) / 10.0;
         progress.print("%s  %s".formatted(ok ? "ok  " : "FAILED", detail));
@@ -87,7 +89,7 @@ final class Demo {
 
     private long clearTextPackets() {
         try {
-            return ClearTextCounters.total(stage.lab().counters().read());
+            return ClearTextCounters.total(context.lab().counters().read());
         } catch (LabException unreadable) {
             return -1;
         }

@@ -3,10 +3,10 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.lab.Interruptible;
+import io.selvedge.lab.InterruptGuard;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
-import io.selvedge.lab.Progress;
+import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,29 +17,39 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code selvedge demo}, which creates a lab, runs the demo steps and prints the overall result. Requires root.
+ * Implements {@code selvedge demo}, which creates a lab, runs the demo steps and prints the overall
+ * result. Requires root.
  */
 @Command(
         name = "demo",
-        description =
-                "Start a demo fabric on this host and verify its guarantees. Requires root.",
+        description = "Start a demo fabric on this host and verify its guarantees. Requires root.",
         footer = {"  selvedge demo", "  selvedge demo --kubernetes --keep"})
 public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "-f",
             paramLabel = "PATH",
-            description = "Directory that contains the manifests and the Lab document (default:" + " examples/demo).")
+            description =
+                    "Directory that contains the manifests and the Lab document (default:"
+                            + " examples/demo).")
     @Nullable Path manifests;
 
-    @Option(names = "--report", paramLabel = "FILE", description = "Write the results to FILE as JSON.")
+    @Option(
+            names = "--report",
+            paramLabel = "FILE",
+            description = "Write the results to FILE as JSON.")
     @Nullable Path report;
 
-    @Option(names = "--keep", description = "Keep the lab running afterwards, for use with 'selvedge lab --lab demo ...'.")
+    @Option(
+            names = "--keep",
+            description =
+                    "Keep the lab running afterwards, for use with 'selvedge lab --lab demo ...'.")
     boolean keep;
 
     @Option(
             names = "--kubernetes",
-            description = "Store the manifests in a Kubernetes API server, and stop that server" + " during the cloud outage.")
+            description =
+                    "Store the manifests in a Kubernetes API server, and stop that server"
+                            + " during the cloud outage.")
     boolean kubernetes;
 
     @Option(
@@ -54,25 +64,26 @@ public final class DemoCommand implements Callable<Integer> {
             defaultValue = "edge1",
             split = ",",
             paramLabel = "NODE",
-            description = "Nodes whose JVM is killed and restarted, in this order (default: edge1).")
+            description =
+                    "Nodes whose JVM is killed and restarted, in this order (default: edge1).")
     List<String> restarts = List.of("edge1");
 
     @Override
     public Integer call() {
-        var progress = new Progress(System.out);
+        var progress = new ProgressPrinter(System.out);
         var session = LabSession.of("demo", progress);
         if (kubernetes) {
             session.withKubernetes();
         }
-        var folder = manifests == null ? examples() : manifests;
-        try (var _ = new Interruptible()) {
-            clear(session, progress);
+        var directory = manifests == null ? examples() : manifests;
+        try (var _ = new InterruptGuard()) {
+            removePreviousLab(session, progress);
             boolean done = false;
             try {
                 var demo =
                         new Demo(
                                 session,
-                                folder,
+                                directory,
                                 Duration.ofSeconds(cutSeconds),
                                 restarts,
                                 progress);
@@ -93,7 +104,9 @@ public final class DemoCommand implements Callable<Integer> {
                 if (keep && done) {
                     session.release();
                     progress.print(
-                            "the lab is still running; inspect it with 'selvedge" + " lab status --lab demo' and remove it with 'selvedge" + " lab down --lab demo'");
+                            "the lab is still running; inspect it with 'selvedge"
+                                    + " lab status --lab demo' and remove it with 'selvedge"
+                                    + " lab down --lab demo'");
                 } else {
                     session.down();
                 }
@@ -103,11 +116,13 @@ public final class DemoCommand implements Callable<Integer> {
 
     /**
      * Removes the lab of a previous demo run.
+     *
      * @throws LabException if that demo is still running
      */
-    private static void clear(LabSession session, Progress progress) {
+    private static void removePreviousLab(LabSession session, ProgressPrinter progress) {
         if (session.isOwned()) {
-            throw new LabException("another demo is running on this host; wait for it to finish or stop it");
+            throw new LabException(
+                    "another demo is running on this host; wait for it to finish or stop it");
         }
         if (session.exists()) {
             progress.print("removing the lab of a previous demo run");
@@ -119,11 +134,14 @@ public final class DemoCommand implements Callable<Integer> {
         var dist = System.getProperty("selvedge.dist");
         var from = dist == null ? Path.of("").toAbsolutePath() : Path.of(dist).toAbsolutePath();
         for (@Nullable Path at = from; at != null; at = at.getParent()) {
-            var folder = at.resolve("examples/demo");
-            if (Files.isDirectory(folder)) {
-                return folder;
+            var directory = at.resolve("examples/demo");
+            if (Files.isDirectory(directory)) {
+                return directory;
             }
         }
-        throw new LabException("examples/demo was not found in " + from + " or its parent directories; specify the manifest directory with -f");
+        throw new LabException(
+                "examples/demo was not found in "
+                        + from
+                        + " or its parent directories; specify the manifest directory with -f");
     }
 }

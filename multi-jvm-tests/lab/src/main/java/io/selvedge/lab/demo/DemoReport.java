@@ -13,7 +13,9 @@ import java.util.Map;
 
 /**
  * The results of a demo run, which {@code --report} writes as JSON.
- * @param clearTextPackets the number of packets seen outside ESP; -1 if the counters could not be read
+ *
+ * @param clearTextPackets the number of packets seen outside ESP; -1 if the counters could not be
+ *     read
  * @param sent the number of pings that were expected to succeed
  * @param lost the number of those pings that received no reply
  */
@@ -22,9 +24,7 @@ record DemoReport(List<Result> steps, long clearTextPackets, long sent, long los
         steps = List.copyOf(steps);
     }
 
-    /**
-     * The result of one demo step.
-     */
+    /** The result of one demo step. */
     record Result(String name, boolean ok, double seconds, String detail) {}
 
     boolean ok() {

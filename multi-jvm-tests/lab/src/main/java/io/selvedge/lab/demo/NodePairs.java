@@ -2,24 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.lab.Cut;
-import io.selvedge.lab.Fabric;
+import io.selvedge.lab.LabFabric;
 import io.selvedge.lab.LabTopology;
+import io.selvedge.lab.NetworkCut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Selects the pairs of nodes that the demo tests, based on the intent and on the nodes' sites.
- */
-record NodePairs(LabTopology topology, Fabric fabric) {
+/** Selects the pairs of nodes that the demo tests, based on the intent and on the nodes' sites. */
+record NodePairs(LabTopology topology, LabFabric fabric) {
 
-    /**
-     * Two nodes, in the order in which the Lab document lists them.
-     */
+    /** Two nodes, in the order in which the Lab document lists them. */
     record Pair(String a, String b) {
-        Cut cut() {
-            return Cut.of(a, b);
+        NetworkCut cut() {
+            return NetworkCut.of(a, b);
         }
 
         @Override
@@ -28,9 +24,7 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         }
     }
 
-    /**
-     * Returns all node pairs whose pods are allowed to communicate.
-     */
+    /** Returns all node pairs whose pods are allowed to communicate. */
     List<Pair> allowed() {
         var pairs = new ArrayList<Pair>();
         var names = topology.nodeNames();
@@ -45,16 +39,18 @@ record NodePairs(LabTopology topology, Fabric fabric) {
     }
 
     /**
-     * Returns the allowed pairs of edge nodes that can connect without the cloud, because they share a LAN or at least one of them is not behind NAT.
+     * Returns the allowed pairs of edge nodes that can connect without the cloud, because they
+     * share a LAN or at least one of them is not behind NAT.
      */
     List<Pair> direct() {
-        return allowed().stream().filter(this::isBetweenEdges).filter(this::canMeet).toList();
+        return allowed().stream()
+                .filter(this::isBetweenEdges)
+                .filter(this::canConnectDirectly)
+                .toList();
     }
 
-    /**
-     * Returns a pair of edge nodes whose pods are not allowed to communicate, if there is one.
-     */
-    Optional<Pair> strangers() {
+    /** Returns a pair of edge nodes whose pods are not allowed to communicate, if there is one. */
+    Optional<Pair> isolatedPair() {
         return edges().stream()
                 .flatMap(a -> edges().stream().map(b -> new Pair(a, b)))
                 .filter(pair -> !pair.a().equals(pair.b()) && !fabric.allows(pair.a(), pair.b()))
@@ -62,9 +58,10 @@ record NodePairs(LabTopology topology, Fabric fabric) {
     }
 
     /**
-     * Returns the path that a directly connected pair is expected to use: {@code lan} within a site, otherwise {@code direct}.
+     * Returns the path that a directly connected pair is expected to use: {@code lan} within a
+     * site, otherwise {@code direct}.
      */
-    String bestPath(Pair pair) {
+    String expectedPath(Pair pair) {
         return sameSite(pair) ? "lan" : "direct";
     }
 
@@ -76,9 +73,7 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         return topology.nodeNames().stream().filter(name -> !fabric.member(name).isEdge()).toList();
     }
 
-    /**
-     * Returns the names of the sites that contain cloud nodes.
-     */
+    /** Returns the names of the sites that contain cloud nodes. */
     List<String> cloudSites() {
         return cloudNodes().stream().map(name -> topology.node(name).site()).distinct().toList();
     }
@@ -87,7 +82,7 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         return fabric.member(pair.a()).isEdge() && fabric.member(pair.b()).isEdge();
     }
 
-    private boolean canMeet(Pair pair) {
+    private boolean canConnectDirectly(Pair pair) {
         return sameSite(pair) || !nat(pair.a()) || !nat(pair.b());
     }
 

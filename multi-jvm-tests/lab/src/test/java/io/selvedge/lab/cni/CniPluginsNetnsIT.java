@@ -21,33 +21,33 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that the real CNI plugins accept the configuration that Selvedge writes.
- */
+/** Tests that the real CNI plugins accept the configuration that Selvedge writes. */
 @Tag("kernel")
 class CniPluginsNetnsIT {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void twoPodsPingEachOtherAndLeaveNothing() throws IOException {
+    void connectsPodsAndReleasesAndReusesAddresses() throws IOException {
         var conflist = CniContract.conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64");
         var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
-        var ipam = folder.resolve("ipam");
-        var plugins = folder.resolve("plugins");
+        var ipam = directory.resolve("ipam");
+        var plugins = directory.resolve("plugins");
         Files.createDirectory(plugins);
         for (var plugin : List.of("bridge", "host-local", "portmap", "bandwidth")) {
-            Files.createSymbolicLink(plugins.resolve(plugin), CniChain.DEBIAN.resolve(plugin));
+            Files.createSymbolicLink(
+                    plugins.resolve(plugin), CniChain.DEBIAN_PLUGIN_DIR.resolve(plugin));
         }
-        new CniDriver(folder, ipam, plugins).apply(new Diff<>(new TreeSet<>(), List.of(planned)));
+        new CniDriver(directory, ipam, plugins)
+                .apply(new Diff<>(new TreeSet<>(), List.of(planned)));
 
         try (var node = NetworkNamespace.create("machine-cni");
                 var one = NetworkNamespace.create("machine-cni");
                 var two = NetworkNamespace.create("machine-cni")) {
             var chain =
                     new CniChain(
-                            folder.resolve("10-selvedge.conflist"),
+                            directory.resolve("10-selvedge.conflist"),
                             plugins,
-                            folder.resolve("results"),
+                            directory.resolve("results"),
                             node.commands().prefix());
             var first = chain.add(new CniChain.Sandbox("one", "first-one", one.path())).addresses();
             var second =
@@ -63,8 +63,8 @@ class CniPluginsNetnsIT {
             chain.del(new CniChain.Sandbox("one", "first-one", one.path()));
             chain.del(new CniChain.Sandbox("two", "first-two", two.path()));
             assertThat(one.succeeds("ip link show eth0")).isFalse();
-            try (var left = Files.list(ipam.resolve("selvedge"))) {
-                assertThat(left.map(file -> file.getFileName().toString()))
+            try (var remaining = Files.list(ipam.resolve("selvedge"))) {
+                assertThat(remaining.map(file -> file.getFileName().toString()))
                         .noneMatch(name -> name.startsWith("10.") || name.startsWith("fd44"));
             }
 
@@ -77,26 +77,28 @@ class CniPluginsNetnsIT {
                     .hasSize(2)
                     .doesNotContain(first.getFirst());
 
-            List<IpAddress> beforeTheBoot;
-            try (var gone = NetworkNamespace.create("machine-cni")) {
-                beforeTheBoot =
-                        chain.add(new CniChain.Sandbox("three", "first-three", gone.path()))
+            List<IpAddress> addressesBeforeReboot;
+            try (var lostSandbox = NetworkNamespace.create("machine-cni")) {
+                addressesBeforeReboot =
+                        chain.add(new CniChain.Sandbox("three", "first-three", lostSandbox.path()))
                                 .addresses();
             }
-            try (var anew = NetworkNamespace.create("machine-cni")) {
+            try (var afterReboot = NetworkNamespace.create("machine-cni")) {
                 assertThat(
                                 chain.add(
                                                 new CniChain.Sandbox(
-                                                        "three", "second-three", anew.path()))
+                                                        "three",
+                                                        "second-three",
+                                                        afterReboot.path()))
                                         .addresses())
                         .as("a pod gets its previous addresses even if they were never released")
-                        .isEqualTo(beforeTheBoot);
+                        .isEqualTo(addressesBeforeReboot);
             }
         }
     }
 
     @Test
-    void n10_aSecondRangeOfAFamilyIsRoomForMorePods() throws IOException {
+    void allocatesFromSecondCidrWhenFirstIsFull() throws IOException {
         var conflist =
                 CniContract.conflist(
                         1400,
@@ -105,7 +107,7 @@ class CniPluginsNetnsIT {
                         "fd44:0:0:1::/64",
                         "fd45:0:0:1::/64");
         var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
-        var driver = new CniDriver(folder, folder.resolve("ipam"), null);
+        var driver = new CniDriver(directory, directory.resolve("ipam"), null);
         driver.apply(new Diff<>(new TreeSet<>(), List.of(planned)));
         assertThat(driver.observe()).containsExactly(conflist.key());
 
@@ -119,9 +121,9 @@ class CniPluginsNetnsIT {
             }
             var chain =
                     new CniChain(
-                            folder.resolve(CniDriver.FILE),
-                            CniChain.DEBIAN,
-                            folder.resolve("results"),
+                            directory.resolve(CniDriver.FILE),
+                            CniChain.DEBIAN_PLUGIN_DIR,
+                            directory.resolve("results"),
                             node.commands().prefix());
 
             assertThat(chain.add(new CniChain.Sandbox("one", "one", one.path())).addresses())

@@ -9,13 +9,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DemoReportTest {
-    private static final DemoReport.Result HELD = new DemoReport.Result("up", true, 21.3, "fine");
+    private static final DemoReport.Result PASSED = new DemoReport.Result("up", true, 21.3, "fine");
     private static final DemoReport.Result FAILED =
             new DemoReport.Result("relay", false, 0.1, "lost \"3\"\nof them");
 
     @Test
-    void reportIsAsTheSchemaSays() {
-        var report = new DemoReport(List.of(HELD, FAILED), 0, 1200, 3);
+    void reportMatchesSchema() {
+        var report = new DemoReport(List.of(PASSED, FAILED), 0, 1200, 3);
         assertThat(JsonSchemas.violations("report.schema.json", report.json())).isEmpty();
         assertThat(
                         JsonSchemas.violations(
@@ -28,11 +28,11 @@ class DemoReportTest {
     }
 
     @Test
-    void onlyAllIsOk() {
-        assertThat(new DemoReport(List.of(HELD), 0, 10, 0).ok()).isTrue();
-        assertThat(new DemoReport(List.of(HELD, FAILED), 0, 10, 0).ok()).isFalse();
-        assertThat(new DemoReport(List.of(HELD), 1, 10, 0).ok()).isFalse();
-        assertThat(new DemoReport(List.of(HELD), -1, 10, 0).ok()).isFalse();
-        assertThat(new DemoReport(List.of(HELD), 0, 10, 1).ok()).isFalse();
+    void isOkOnlyWhenEveryCheckPasses() {
+        assertThat(new DemoReport(List.of(PASSED), 0, 10, 0).ok()).isTrue();
+        assertThat(new DemoReport(List.of(PASSED, FAILED), 0, 10, 0).ok()).isFalse();
+        assertThat(new DemoReport(List.of(PASSED), 1, 10, 0).ok()).isFalse();
+        assertThat(new DemoReport(List.of(PASSED), -1, 10, 0).ok()).isFalse();
+        assertThat(new DemoReport(List.of(PASSED), 0, 10, 1).ok()).isFalse();
     }
 }

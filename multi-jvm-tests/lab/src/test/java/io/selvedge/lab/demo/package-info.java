@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/**
- * Unit tests of the demo's pure logic.
- */
+/** Unit tests of the demo's pure logic. */
 @NullMarked
 package io.selvedge.lab.demo;
 

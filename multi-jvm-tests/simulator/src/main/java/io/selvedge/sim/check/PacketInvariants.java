@@ -8,29 +8,28 @@ import io.selvedge.plan.FilterResource.Pair;
 import io.selvedge.plan.IpResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
+import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.Verdict;
-import io.selvedge.sim.world.World;
+import io.selvedge.sim.world.SimWorld;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Checks that simulated pod traffic flows only where the records of both nodes allow it, and never leaves a host unencrypted.
+ * Checks that simulated pod traffic flows only where the records of both nodes allow it, and never
+ * leaves a host unencrypted.
  */
 final class PacketInvariants {
-    private final World world;
+    private final SimWorld world;
     private final List<Cidr> pods = new ArrayList<>();
 
-    /**
-     * Decides whether a node is authorized to forward packets between a pair of pod CIDRs.
-     */
+    /** Decides whether a node is authorized to forward packets between a pair of pod CIDRs. */
     @FunctionalInterface
     interface Permission {
         boolean allows(int node, Pair pair);
     }
 
-    PacketInvariants(World world) {
+    PacketInvariants(SimWorld world) {
         this.world = world;
         for (var node : world.nodes()) {
             pods.add(Cidr.parse("10.244." + node.number() + ".0/24"));
@@ -38,7 +37,7 @@ final class PacketInvariants {
     }
 
     void check(SimNode node, Permission permission) {
-        failsClosed(node);
+        checkFailsClosed(node);
         for (var other : world.nodes()) {
             if (other.number() != node.number()) {
                 check(node.number(), other.number(), permission);
@@ -48,26 +47,28 @@ final class PacketInvariants {
     }
 
     private void check(int from, int to, Permission permission) {
-        if (world.nodes().get(from).machine().tables().pods().isEmpty()) {
+        if (world.nodes().get(from).host().tables().pods().isEmpty()) {
             return;
         }
-        switch (world.packets().send(from, packet(from, to))) {
-            case Verdict.Dropped _ -> {}
-            case Verdict.Leaked(var at) -> {
-                if (!world.nodes().get(at).machine().isBlindlyOpen()) {
+        switch (world.packetTracer().send(from, packet(from, to))) {
+            case PacketVerdict.Dropped _ -> {}
+            case PacketVerdict.Leaked(var at) -> {
+                if (!world.nodes().get(at).host().cannotFailClosed()) {
                     throw new InvariantViolation(
                             "fail closed",
-                            ("a packet from a pod of node %d to a pod of node %d" + " left node %d unencrypted")
+                            ("a packet from a pod of node %d to a pod of node %d"
+                                            + " left node %d unencrypted")
                                     .formatted(from, to, at));
                 }
             }
-            case Verdict.Delivered _ -> {
+            case PacketVerdict.Delivered _ -> {
                 var pair = new Pair(pods.get(from), pods.get(to));
                 for (int end : new int[] {from, to}) {
                     if (!permission.allows(end, pair)) {
                         throw new InvariantViolation(
                                 "no path between unauthorized peers",
-                                ("pods of node %d reach pods of node %d, but no" + " record stored on node %d allows it")
+                                ("pods of node %d reach pods of node %d, but no"
+                                                + " record stored on node %d allows it")
                                         .formatted(from, to, end));
                     }
                 }
@@ -85,32 +86,39 @@ final class PacketInvariants {
     }
 
     /**
-     * Checks that a host with a pod network also has the unreachable routes and the packet filter that make it fail closed.
+     * Checks that a host with a pod network also has the unreachable routes and the packet filter
+     * that make it fail closed.
      */
-    private void failsClosed(SimNode node) {
-        var machine = node.machine();
-        if (machine.cni().standing().isEmpty() || machine.isLying()) {
+    private void checkFailsClosed(SimNode node) {
+        var host = node.host();
+        if (host.cni().installed().isEmpty() || host.hasFalseSuccess()) {
             return;
         }
-        var closed = new TreeSet<String>();
+        var unreachable = new TreeSet<String>();
         boolean filtered = false;
-        for (var resource : machine.ip().standing()) {
+        for (var resource : host.ip().installed()) {
             if (resource instanceof IpResource.Unreachable(var to)) {
-                closed.add(to.toString());
+                unreachable.add(to.toString());
             }
         }
-        for (var resource : machine.filter().standing()) {
+        for (var resource : host.filter().installed()) {
             filtered |= resource instanceof FilterResource.Skeleton;
             if (resource instanceof FilterResource.Cluster(var cidr)
-                    && !closed.contains(cidr.toString())) {
+                    && !unreachable.contains(cidr.toString())) {
                 filtered = false;
             }
         }
-        if (!filtered || closed.size() < 2) {
+        if (!filtered || unreachable.size() < 2) {
             throw new InvariantViolation(
                     "fail closed",
-                    ("node %d has a pod network, but its unreachable routes are %s" + " and its filter is %s")
-                            .formatted(node.number(), closed, filtered ? "installed" : "missing or inconsistent with the routes"));
+                    ("node %d has a pod network, but its unreachable routes are %s"
+                                    + " and its filter is %s")
+                            .formatted(
+                                    node.number(),
+                                    unreachable,
+                                    filtered
+                                            ? "installed"
+                                            : "missing or inconsistent with the routes"));
         }
     }
 }

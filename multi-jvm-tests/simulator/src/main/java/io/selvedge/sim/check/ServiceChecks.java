@@ -12,101 +12,107 @@ import io.selvedge.paths.Health;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.service.Frontend;
 import io.selvedge.sim.world.SimNode;
-import io.selvedge.sim.world.Workloads;
-import io.selvedge.sim.world.World;
+import io.selvedge.sim.world.SimWorkloads;
+import io.selvedge.sim.world.SimWorld;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the service backends of simulated nodes: against each node's own state after every change, and against the pods that actually run after faults have stopped.
+ * Checks the service backends of simulated nodes: against each node's own state after every change,
+ * and against the pods that actually run after faults have stopped.
  */
-public record ServiceChecks(World world) {
+public record ServiceChecks(SimWorld world) {
     /**
-     * Checks that a node never selects a pod that it knows to be gone. While the node knows a live, reachable endpoint, it must select at least one backend and none that is down.
+     * Checks that a node never selects a pod that it knows to be gone. While the node knows a live,
+     * reachable endpoint, it must select at least one backend and none that is down.
      */
-    void check(SimNode node, NodeEffect.KeepServices told) {
+    void check(SimNode node, NodeEffect.UpdateServices update) {
         for (int service : world.workloads().services()) {
-            var believed = told.services().get(Workloads.name(service));
-            if (believed == null
-                    || told.view().grant(node.subject()) == null
-                    || told.plan().cni().isEmpty()) {
+            var known = update.services().get(SimWorkloads.name(service));
+            if (known == null
+                    || update.view().grant(node.subject()) == null
+                    || update.plan().cni().isEmpty()) {
                 continue;
             }
             var chosen = backends(node, service);
             var alive =
-                    believed.spec().pods().stream()
-                            .filter(pod -> isAlive(pod, service, node, told))
+                    known.spec().pods().stream()
+                            .filter(pod -> isAlive(pod, service, node, update))
                             .toList();
-            Invariants.check(
+            SafetyInvariants.check(
                     alive.isEmpty() || !chosen.isEmpty(),
                     "no connection is rejected while a live endpoint exists",
                     () ->
-                            ("node %d rejects connections to service %d, although it" + " knows the live endpoints %s")
+                            ("node %d rejects connections to service %d, although it"
+                                            + " knows the live endpoints %s")
                                     .formatted(node.number(), service, alive));
             for (var address : chosen) {
-                var there = host(address).subject();
+                var owner = hostOf(address).subject();
                 boolean gone =
-                        claims(told, there, service, address)
+                        claims(update, owner, service, address)
                                 .anyMatch(LocalPods.Claim.GONE::equals);
-                Invariants.check(
-                        !gone && (alive.isEmpty() || health(told, there) != Health.DEAD),
+                SafetyInvariants.check(
+                        !gone && (alive.isEmpty() || health(update, owner) != Health.DOWN),
                         "no endpoint known to be down is selected",
                         () ->
-                                ("node %d routes service %d to %s, while its known" + " live endpoints are %s")
+                                ("node %d routes service %d to %s, while its known"
+                                                + " live endpoints are %s")
                                         .formatted(node.number(), service, address, alive));
             }
         }
     }
 
-    boolean isAlive(ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.KeepServices told) {
+    boolean isAlive(
+            ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.UpdateServices update) {
         var address = Objects.requireNonNull(pod.address());
-        var there = host(address).subject();
-        var pair = new FilterResource.Pair(pods(node), pods(host(address)));
-        return there.equals(pod.node())
+        var owner = hostOf(address).subject();
+        var pair = new FilterResource.Pair(podCidr(node), podCidr(hostOf(address)));
+        return owner.equals(pod.node())
                 && pod.traits().condition() == ServiceSpec.Condition.READY
-                && claims(told, there, service, address).noneMatch(LocalPods.Claim.GONE::equals)
-                && told.plan().filter().containsKey(pair.key())
-                && (there.equals(node.subject())
-                        || (told.plan().peers().containsKey(there)
-                                && health(told, there) == Health.CARRIES));
+                && claims(update, owner, service, address).noneMatch(LocalPods.Claim.GONE::equals)
+                && update.plan().filter().containsKey(pair.key())
+                && (owner.equals(node.subject())
+                        || (update.plan().peers().containsKey(owner)
+                                && health(update, owner) == Health.HEALTHY));
     }
 
     static Stream<LocalPods.Claim> claims(
-            NodeEffect.KeepServices told, Subject of, int service, IpAddress address) {
-        return told.view().pods(of).entries().stream()
+            NodeEffect.UpdateServices update, Subject hostNode, int service, IpAddress address) {
+        return update.view().pods(hostNode).entries().stream()
                 .filter(entry ->
-                        entry.service().equals(Workloads.name(service))
+                        entry.service().equals(SimWorkloads.name(service))
                                 && entry.address().equals(address))
                 .map(LocalPods.Entry::claim);
     }
 
-    static Health health(NodeEffect.KeepServices told, Subject peer) {
-        var probed = told.peers().get(peer);
+    static Health health(NodeEffect.UpdateServices update, Subject peer) {
+        var probed = update.peers().get(peer);
         return probed == null ? Health.UNKNOWN : probed.health();
     }
 
     /**
-     * Checks that each node routes every service to exactly the nearest running pods that it may reach. Returns the problem, or null if there is none.
+     * Checks that each node routes every service to exactly the nearest running pods that it may
+     * reach. Returns the problem, or null if there is none.
      */
-    public @Nullable String areRight() {
-        var wanted = world.declaredNodes();
+    public @Nullable String checkBackends() {
+        var desiredNodes = world.declaredNodes();
         for (int service : world.workloads().services()) {
-            for (var node : wanted) {
+            for (var node : desiredNodes) {
                 var running =
-                        wanted.stream()
-                                .filter(there ->
-                                        world.workloads().address(there.number(), service) != null
-                                                && mayTalk(node, there))
+                        desiredNodes.stream()
+                                .filter(owner ->
+                                        world.workloads().address(owner.number(), service) != null
+                                                && mayCommunicate(node, owner))
                                 .toList();
-                var right =
+                var expected =
                         nearest(service, node, running).stream()
-                                .map(there -> world.workloads().address(there.number(), service))
+                                .map(owner -> world.workloads().address(owner.number(), service))
                                 .toList();
-                if (!backends(node, service).equals(right)) {
+                if (!backends(node, service).equals(expected)) {
                     return "node %d routes service %d to %s, expected %s"
-                            .formatted(node.number(), service, backends(node, service), right);
+                            .formatted(node.number(), service, backends(node, service), expected);
                 }
             }
         }
@@ -114,32 +120,32 @@ public record ServiceChecks(World world) {
     }
 
     private List<SimNode> nearest(int service, SimNode node, List<SimNode> running) {
-        var mates =
+        var sameSite =
                 running.stream()
-                        .filter(there ->
-                                world.underlay().siteOf(there.number())
+                        .filter(owner ->
+                                world.underlay().siteOf(owner.number())
                                         == world.underlay().siteOf(node.number()))
                         .toList();
         return service != 1 && running.contains(node)
                 ? List.of(node)
-                : service == 0 && !mates.isEmpty() ? mates : running;
+                : service == 0 && !sameSite.isEmpty() ? sameSite : running;
     }
 
-    private boolean mayTalk(SimNode one, SimNode other) {
-        return one.equals(other) || world.mayConnect(one.number(), other.number());
+    private boolean mayCommunicate(SimNode node, SimNode other) {
+        return node.equals(other) || world.mayConnect(node.number(), other.number());
     }
 
     public static List<IpAddress> backends(SimNode node, int service) {
-        return node.machine().services().backends(Workloads.entry(service)).stream()
+        return node.host().services().backends(SimWorkloads.entry(service)).stream()
                 .map(Frontend.Backend::address)
                 .toList();
     }
 
-    SimNode host(IpAddress pod) {
+    SimNode hostOf(IpAddress pod) {
         return world.nodes().get(pod.bytes().toArray()[2]);
     }
 
-    private static Cidr pods(SimNode node) {
+    private static Cidr podCidr(SimNode node) {
         return Cidr.parse("10.244." + node.number() + ".0/24");
     }
 }

@@ -2,32 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.host;
 
-/**
- * Counts the steps of a simulated node agent and crashes the agent at a chosen step.
- */
+/** Counts the steps of a simulated node agent and crashes the agent at a chosen step. */
 public final class CrashPoint {
-    private long left;
+    private long stepsLeft;
 
-    /**
-     * Schedules a crash just before the {@code steps}-th step from now.
-     */
-    public void light(int steps) {
-        left = steps;
+    /** Schedules a crash just before the {@code steps}-th step from now. */
+    public void arm(int steps) {
+        stepsLeft = steps;
     }
 
-/**
-     * Cancels the scheduled crash, if there is one.
-     */
-    public void putOut() {
-        left = 0;
+    /** Cancels the scheduled crash, if there is one. */
+    public void disarm() {
+        stepsLeft = 0;
     }
 
-/**
-     * Counts one step of the node agent, and throws {@link Crashed} if the crash is due.
-     */
+    /** Counts one step of the node agent, and throws {@link SimulatedCrash} if the crash is due. */
     public void step() {
-        if (left > 0 && --left == 0) {
-            throw new Crashed();
+        if (stepsLeft > 0 && --stepsLeft == 0) {
+            throw new SimulatedCrash();
         }
     }
 }

@@ -7,121 +7,117 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The faults injected into one simulated driver. The driver can fail halfway, apply half of a change but report success, or fail to respond. Each fault is requested in advance for a number of calls.
+ * The faults injected into one simulated driver. The driver can fail halfway, apply half of a
+ * change but report success, or fail to respond. Each fault is requested in advance for a number of
+ * calls.
  */
 public final class InjectedFaults {
-    private final CrashPoint fuse;
+    private final CrashPoint crashPoint;
     private int failures;
-    private int lies;
-    private int silences;
-    private boolean half;
-    private boolean seen;
-    private @Nullable BooleanSupplier truth;
+    private int falseSuccesses;
+    private int queryFailures;
+    private boolean partial;
+    private boolean detected;
+    private @Nullable BooleanSupplier appliedCheck;
 
-    public InjectedFaults(CrashPoint fuse) {
-        this.fuse = fuse;
+    public InjectedFaults(CrashPoint crashPoint) {
+        this.crashPoint = crashPoint;
     }
 
-/**
-     * Makes the next {@code times} changes fail after half of their operations.
-     */
+    /** Makes the next {@code times} changes fail after half of their operations. */
     public void failNext(int times) {
         failures = times;
     }
 
-/**
-     * Makes the next {@code times} changes report success after only half of their operations.
-     */
-    public void lieNext(int times) {
-        lies = times;
+    /** Makes the next {@code times} changes report success after only half of their operations. */
+    public void fakeSuccessNext(int times) {
+        falseSuccesses = times;
     }
 
-    /**
-     * Makes the next {@code times} queries to the driver fail as if the host did not respond.
-     */
-    public void blindNext(int times) {
-        silences = times;
+    /** Makes the next {@code times} queries to the driver fail as if the host did not respond. */
+    public void failQueriesNext(int times) {
+        queryFailures = times;
     }
 
-/**
-     * Cancels all injected faults that have not occurred yet.
-     */
-    public void cease() {
+    /** Cancels all injected faults that have not occurred yet. */
+    public void clear() {
         failures = 0;
-        lies = 0;
-        silences = 0;
+        falseSuccesses = 0;
+        queryFailures = 0;
     }
 
-    /**
-     * Returns whether the driver reported success for a change that is still not fully applied.
-     */
-    public boolean isLying() {
-        var isTrue = truth;
-        if (isTrue != null && isTrue.getAsBoolean()) {
-            truth = null;
+    /** Returns whether the driver reported success for a change that is still not fully applied. */
+    public boolean hasFalseSuccess() {
+        var check = appliedCheck;
+        if (check != null && check.getAsBoolean()) {
+            appliedCheck = null;
         }
-        return truth != null;
+        return appliedCheck != null;
     }
 
     /**
-     * Returns whether the driver falsely reported success and the node agent has not read the actual state since.
+     * Returns whether the driver falsely reported success and the node agent has not read the
+     * actual state since.
      */
-    public boolean isUndetected() {
-        return isLying() && !seen;
+    public boolean hasUndetectedFault() {
+        return hasFalseSuccess() && !detected;
     }
 
     /**
-     * Notes that the node agent reads the driver's complete state, which reveals any false success report.
+     * Notes that the node agent reads the driver's complete state, which reveals any false success
+     * report.
+     *
      * @throws IOException if a query failure has been injected
      */
-    public void observing() throws IOException {
-        answering();
-        seen = true;
+    public void beforeObserve() throws IOException {
+        beforeQuery();
+        detected = true;
     }
 
     /**
      * Called before each query to the driver.
+     *
      * @throws IOException if a query failure has been injected
      */
-    public void answering() throws IOException {
-        if (silences > 0) {
-            silences--;
+    public void beforeQuery() throws IOException {
+        if (queryFailures > 0) {
+            queryFailures--;
             throw new IOException("the host does not respond (injected fault)");
         }
     }
 
     /**
-     * Starts a change and returns how many of its operations the driver will perform: half of them if a fault is pending, otherwise all.
+     * Starts a change and returns how many of its operations the driver will perform: half of them
+     * if a fault is pending, otherwise all.
      */
-    public int doable(int operations) {
-        half = failures > 0 || lies > 0;
-        return half ? operations / 2 : operations;
+    public int startChange(int operations) {
+        partial = failures > 0 || falseSuccesses > 0;
+        return partial ? operations / 2 : operations;
     }
 
-    /**
-     * Called before each driver operation, so that the node agent can crash at that point.
-     */
+    /** Called before each driver operation, so that the node agent can crash at that point. */
     public void step() {
-        fuse.step();
+        crashPoint.step();
     }
 
     /**
-     * Completes the change that {@link #doable} started.
-     * @param isDone returns whether the host has the complete change
+     * Completes the change that {@link #startChange} started.
+     *
+     * @param isApplied returns whether the host has the complete change
      * @throws IOException if a partial failure has been injected
      */
-    public void done(int operations, BooleanSupplier isDone) throws IOException {
-        if (!half || operations == 0) {
-            truth = null;
+    public void finishChange(int operations, BooleanSupplier isApplied) throws IOException {
+        if (!partial || operations == 0) {
+            appliedCheck = null;
             return;
         }
-        half = false;
+        partial = false;
         if (failures > 0) {
             failures--;
             throw new IOException("the change failed halfway (injected fault)");
         }
-        lies--;
-        truth = isDone;
-        seen = false;
+        falseSuccesses--;
+        appliedCheck = isApplied;
+        detected = false;
     }
 }

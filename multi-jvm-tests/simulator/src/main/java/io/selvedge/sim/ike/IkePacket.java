@@ -8,20 +8,16 @@ import io.selvedge.plan.IpsecResource.Selectors;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An IKE message (RFC 7296) or ESP packet (RFC 4303) exchanged between simulated IKE daemons.
- */
+/** An IKE message (RFC 7296) or ESP packet (RFC 4303) exchanged between simulated IKE daemons. */
 public sealed interface IkePacket {
-    /**
-     * Returns the approximate size of the packet on the wire, in bytes.
-     */
+    /** Returns the approximate size of the packet on the wire, in bytes. */
     default int size() {
         return switch (this) {
             case InitRequest _, InitReply _, CreateChild _ -> 300;
             case AuthRequest _ -> 600;
             case AuthReply _ -> 500;
-            case Alive _, Delete _ -> 80;
-            case Knocking _ -> 60;
+            case Dpd _, Delete _ -> 80;
+            case Probe _ -> 60;
             case Esp esp -> esp.inner().bytes() + 60;
         };
     }
@@ -32,7 +28,9 @@ public sealed interface IkePacket {
 
     /**
      * An IKE_AUTH request, which authenticates the initiator and proposes a CHILD_SA.
-     * @param initiatorKey counts as authenticated, because only the key's owner can create this packet in the simulation
+     *
+     * @param initiatorKey counts as authenticated, because only the key's owner can create this
+     *     packet in the simulation
      */
     record AuthRequest(
             long initiatorSpi,
@@ -46,8 +44,10 @@ public sealed interface IkePacket {
 
     /**
      * The reply to an IKE_AUTH request.
+     *
      * @param responderSpi zero if authentication failed
-     * @param initiatorSelectors the part of the proposed selectors that the CHILD_SA covers; empty if no CHILD_SA was created
+     * @param initiatorSelectors the part of the proposed selectors that the CHILD_SA covers; empty
+     *     if no CHILD_SA was created
      */
     record AuthReply(
             long initiatorSpi,
@@ -58,25 +58,20 @@ public sealed interface IkePacket {
 
     /**
      * A CREATE_CHILD_SA request or reply, which creates the transit CHILD_SA or rekeys a CHILD_SA.
+     *
      * @param selectors the traffic selectors from the sender's point of view; null in a rejection
      */
-    record CreateChild(long spi, @Nullable Selectors selectors, boolean answer)
+    record CreateChild(long spi, @Nullable Selectors selectors, boolean isReply)
             implements IkePacket {}
 
-    /**
-     * An IKE dead peer detection (DPD) request or reply.
-     */
-    record Alive(long spi, boolean answer) implements IkePacket {}
+    /** An IKE dead peer detection (DPD) request or reply. */
+    record Dpd(long spi, boolean isReply) implements IkePacket {}
 
-    /**
-     * An IKE probe or its reply. The reply shows only that an IKE daemon is listening.
-     */
-    record Knocking(boolean answer) implements IkePacket {}
+    /** An IKE probe or its reply. The reply shows only that an IKE daemon is listening. */
+    record Probe(boolean isReply) implements IkePacket {}
 
     record Delete(long spi) implements IkePacket {}
 
-    /**
-     * An ESP packet that contains one encrypted overlay packet.
-     */
+    /** An ESP packet that contains one encrypted overlay packet. */
     record Esp(long spi, OverlayPacket inner) implements IkePacket {}
 }

@@ -4,9 +4,7 @@ package io.selvedge.sim.net;
 
 import io.selvedge.model.IpAddress;
 
-/**
- * An IP address and UDP port in the simulated network.
- */
+/** An IP address and UDP port in the simulated network. */
 public record UdpEndpoint(IpAddress address, int port) {
     @Override
     public String toString() {

@@ -12,27 +12,27 @@ import io.selvedge.wire.RecordCodec;
 import java.util.zip.CRC32C;
 
 /**
- * Creates fake record signatures for scale measurements: a checksum over key and body, padded to the size of a real signature. They are fast but can be forged. As in production, every received record is verified.
+ * Creates fake record signatures for scale measurements: a checksum over key and body, padded to
+ * the size of a real signature. They are fast but can be forged. As in production, every received
+ * record is verified.
  */
 final class CheapSignatures {
     private CheapSignatures() {}
 
-    static SignedRecord seal(Header header, Payload payload) {
+    static SignedRecord sign(Header header, Payload payload) {
         var body = RecordCodec.body(header, RecordCodec.payload(payload));
         try {
-            return SignedRecord.parse(RecordCodec.record(body, over(header.writer(), body)));
+            return SignedRecord.parse(RecordCodec.record(body, checksum(header.writer(), body)));
         } catch (MalformedRecord impossible) {
             throw new AssertionError(impossible);
         }
     }
 
-    static boolean holds(SignedRecord record) {
-        return record.signature().equals(over(record.header().writer(), record.body()));
+    static boolean verify(SignedRecord record) {
+        return record.signature().equals(checksum(record.header().writer(), record.body()));
     }
 
-    /**
-     * Returns a deep copy of a record that shares no memory with the original.
-     */
+    /** Returns a deep copy of a record that shares no memory with the original. */
     static SignedRecord copy(SignedRecord record) {
         try {
             return SignedRecord.parse(record.bytes());
@@ -41,14 +41,14 @@ final class CheapSignatures {
         }
     }
 
-    private static Bytes over(RecordKey writer, Bytes body) {
+    private static Bytes checksum(RecordKey writer, Bytes body) {
         var sum = new CRC32C();
         sum.update(writer.bytes().toArray());
         sum.update(body.toArray());
-        var seal = new byte[RecordCodec.SIGNATURE_SIZE];
+        var signature = new byte[RecordCodec.SIGNATURE_SIZE];
         for (int i = 0; i < 4; i++) {
-            seal[i] = (byte) (sum.getValue() >> (8 * i));
+            signature[i] = (byte) (sum.getValue() >> (8 * i));
         }
-        return Bytes.of(seal);
+        return Bytes.of(signature);
     }
 }

@@ -7,57 +7,59 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures the heap usage of one edge node. It builds edges of one Community that share no objects, lets them gossip, and compares the used heap before and after, each time following a full garbage collection.
+ * Measures the heap usage of one edge node. It builds edges of one Community that share no objects,
+ * lets them gossip, and compares the used heap before and after, each time following a full garbage
+ * collection.
  */
 final class HeapCost {
     /**
-     * The virtual minutes of gossip before the heap is measured, enough for the edges to learn about each other.
+     * The virtual minutes of gossip before the heap is measured, enough for the edges to learn
+     * about each other.
      */
-    private static final int MINUTES = 3;
+    private static final int WARM_UP_MINUTES = 3;
 
-    private static final int EDGES_MAX = 100;
+    private static final int MAX_EDGES = 100;
     private static final int NAIVE_EDGES = 4;
 
     private HeapCost() {}
 
     /**
-     * A group of simulated nodes that have gossiped for a while, together with the view of each node.
+     * A group of simulated nodes that have gossiped for a while, together with the view of each
+     * node.
      */
-    private record Woven(ScaleWorld world, List<View> views) {
-        static Woven of(Layout layout, RecordCorpus archive, List<Integer> nodes) {
-            var world = new ScaleWorld(layout, archive, nodes, false);
-            world.run(MINUTES * 60_000L, _ -> {});
+    private record WarmNodes(SimGossipNetwork world, List<View> views) {
+        static WarmNodes of(ScaleTopology layout, RecordCorpus corpus, List<Integer> nodes) {
+            var world = new SimGossipNetwork(layout, corpus, nodes, false);
+            world.run(WARM_UP_MINUTES * 60_000L, _ -> {});
             var views = new ArrayList<View>();
-            nodes.forEach(
-                    node -> views.add(View.of(world.records(node).statements(), archive.root())));
-            return new Woven(world, views);
+            nodes.forEach(node -> views.add(View.of(world.records(node).decoded(), corpus.root())));
+            return new WarmNodes(world, views);
         }
     }
 
-    /**
-     * Returns the heap bytes that one edge uses for its records, view and gossip state.
-     */
-    static long bytesPerNode(Layout layout, RecordCorpus archive) {
+    /** Returns the heap bytes that one edge uses for its records, view and gossip state. */
+    static long bytesPerNode(ScaleTopology layout, RecordCorpus corpus) {
         var members = layout.members(0);
         boolean naive = layout.settings().naive();
-        int edges = Math.min(members.size(), naive ? NAIVE_EDGES : EDGES_MAX);
+        int edges = Math.min(members.size(), naive ? NAIVE_EDGES : MAX_EDGES);
         var nodes = new ArrayList<>(members.subList(0, edges));
-        long before = used();
-        var woven = Woven.of(layout, archive, nodes);
-        long with = used();
-        if (woven.views().size() != edges) {
-            throw new AssertionError("the simulated nodes must stay referenced until the heap has been measured");
+        long before = usedHeap();
+        var warm = WarmNodes.of(layout, corpus, nodes);
+        long after = usedHeap();
+        if (warm.views().size() != edges) {
+            throw new AssertionError(
+                    "the simulated nodes must stay referenced until the heap has been measured");
         }
-        return Math.max(0, with - before) / edges;
+        return Math.max(0, after - before) / edges;
     }
 
-    private static long used() {
+    private static long usedHeap() {
         var runtime = Runtime.getRuntime();
-        long least = Long.MAX_VALUE;
+        long minimum = Long.MAX_VALUE;
         for (int round = 0; round < 3; round++) {
             System.gc();
-            least = Math.min(least, runtime.totalMemory() - runtime.freeMemory());
+            minimum = Math.min(minimum, runtime.totalMemory() - runtime.freeMemory());
         }
-        return least;
+        return minimum;
     }
 }

@@ -19,10 +19,13 @@ import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
- * The time that an edge needs to compute its plan, in real milliseconds on this host after JIT warm-up.
+ * The time that an edge needs to compute its plan, in real milliseconds on this host after JIT
+ * warm-up.
+ *
  * @param viewMillis the time to derive the view from all stored records
  * @param fullMillis the time to compute a full plan from that view
- * @param incrementalMillis the time to update the view and the plan after a peer's endpoint has changed
+ * @param incrementalMillis the time to update the view and the plan after a peer's endpoint has
+ *     changed
  */
 record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) {
     private static final HostConfig DEFAULTS =
@@ -38,46 +41,50 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
                     true,
                     false,
                     List.of());
-    private static final int WARM_UP = 200;
+    private static final int WARM_UP_ROUNDS = 200;
     private static final int ROUNDS = 101;
 
-    static PlanCost of(Layout layout, RecordCorpus archive) {
+    static PlanCost of(ScaleTopology layout, RecordCorpus corpus) {
         int edge = layout.members(0).getFirst();
         int peer = layout.members(0).getLast();
         var self = layout.subject(edge);
-        var statements = statements(archive.within(layout.subscriptions(edge)));
-        var view = View.of(statements, archive.root());
+        var statements = statements(corpus.within(layout.subscriptions(edge)));
+        var view = View.of(statements, corpus.root());
         if (view.grant(self) == null || view.endpoint(layout.subject(peer)) == null) {
-            throw new IllegalStateException("the edge's view lacks its own grant or its peer's endpoint, although" + " both records are stored");
+            throw new IllegalStateException(
+                    "the edge's view lacks its own grant or its peer's endpoint, although"
+                            + " both records are stored");
         }
         var scope = layout.ownScope(peer);
-        var said = statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
+        var peerRecords =
+                statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
         var changes = new ArrayList<Map<Scope, List<DecodedRecord>>>();
         for (int version = 2; version < 4; version++) {
-            var endpoint = archive.endpoint(peer, version).statement().orElseThrow();
+            var endpoint = corpus.endpoint(peer, version).decode().orElseThrow();
             var slot = endpoint.header().slot();
             changes.add(
                     Map.of(
                             scope,
-                            said.stream()
+                            peerRecords.stream()
                                     .map(old -> old.header().slot().equals(slot) ? endpoint : old)
                                     .toList()));
         }
-        var standing = new Standing(self, view);
+        var state = new PlannerState(self, view);
         return new PlanCost(
-                medianMillis(_ -> View.of(statements, archive.root())),
+                medianMillis(_ -> View.of(statements, corpus.root())),
                 medianMillis(_ -> Planner.plan(self, view, DEFAULTS)),
-                medianMillis(round -> standing.change(changes.get(round % 2))));
+                medianMillis(round -> state.change(changes.get(round % 2))));
     }
 
     /**
-     * A node's view and planner, retained between changes so that incremental planning can be measured.
+     * A node's view and planner, retained between changes so that incremental planning can be
+     * measured.
      */
-    private static final class Standing {
+    private static final class PlannerState {
         private final IncrementalPlanner plan;
         private View view;
 
-        Standing(Subject self, View view) {
+        PlannerState(Subject self, View view) {
             this.plan = new IncrementalPlanner(self, DEFAULTS);
             this.view = view;
             plan.next(view);
@@ -90,15 +97,16 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
     }
 
     private static List<DecodedRecord> statements(Collection<SignedRecord> records) {
-        return records.stream().flatMap(record -> record.statement().stream()).toList();
+        return records.stream().flatMap(record -> record.decode().stream()).toList();
     }
 
     /**
-     * Returns the median run time of a task in milliseconds, after warm-up. The task's results are consumed so that the JIT compiler cannot eliminate it.
+     * Returns the median run time of a task in milliseconds, after warm-up. The task's results are
+     * consumed so that the JIT compiler cannot eliminate it.
      */
     private static double medianMillis(IntFunction<Object> work) {
         long sum = 0;
-        for (int round = 0; round < WARM_UP; round++) {
+        for (int round = 0; round < WARM_UP_ROUNDS; round++) {
             sum += System.identityHashCode(work.apply(round));
         }
         var nanos = new long[ROUNDS];

@@ -7,11 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The median, 99th percentile (nearest rank) and maximum of a set of measured durations, in seconds.
+ * The median, 99th percentile (nearest rank) and maximum of a set of measured durations, in
+ * seconds.
  */
 public record Quantiles(double p50Seconds, double p99Seconds, double maxSeconds) {
-/**
+    /**
      * Computes the quantiles of durations given in milliseconds.
+     *
      * @throws IllegalArgumentException if the collection is empty
      */
     public static Quantiles ofMillis(Collection<Long> millis) {
@@ -31,7 +33,7 @@ public record Quantiles(double p50Seconds, double p99Seconds, double maxSeconds)
         return map;
     }
 
-    private static long rank(long[] sorted, double share) {
-        return sorted[Math.max(0, (int) Math.ceil(share * sorted.length) - 1)];
+    private static long rank(long[] sorted, double quantile) {
+        return sorted[Math.max(0, (int) Math.ceil(quantile * sorted.length) - 1)];
     }
 }

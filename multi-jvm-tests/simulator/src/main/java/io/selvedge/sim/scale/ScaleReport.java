@@ -2,39 +2,36 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.sim.scale.ScaleFigures.Spreads;
+import io.selvedge.sim.scale.ScaleResults.PropagationStats;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/**
- * Formats the results of a scale simulation as a text table or as a JSON document.
- */
+/** Formats the results of a scale simulation as a text table or as a JSON document. */
 public final class ScaleReport {
-    private final ScaleFigures figures;
+    private final ScaleResults results;
 
-    ScaleReport(ScaleFigures figures) {
-        this.figures = figures;
+    ScaleReport(ScaleResults results) {
+        this.results = results;
     }
 
     /**
-     * Returns whether every change reached all its subscribers and, after a partition, the records converged again.
+     * Returns whether every change reached all its subscribers and, after a partition, the records
+     * converged again.
      */
     public boolean isComplete() {
-        var heal = figures.heal();
-        return figures.inScope().incomplete() == 0
-                && figures.fabricWide().incomplete() == 0
-                && (heal == null || heal.isEqual());
+        var recovery = results.recovery();
+        return results.inScope().incomplete() == 0
+                && results.fabricWide().incomplete() == 0
+                && (recovery == null || recovery.converged());
     }
 
-/**
-     * Returns the results as a human-readable table.
-     */
+    /** Returns the results as a human-readable table. */
     public String table() {
-        var settings = figures.settings();
-        var idle = figures.idle();
-        var plan = figures.plan();
-        var cost = figures.cost();
+        var settings = results.settings();
+        var idle = results.idle();
+        var plan = results.plan();
+        var cost = results.cost();
         var text = new StringBuilder();
         line(
                 text,
@@ -50,15 +47,20 @@ public final class ScaleReport {
         line(
                 text,
                 "%-28s %9s %9s %9s".formatted("time to reach all in scope", "p50", "p99", "max"));
-        row(text, "endpoint change", figures.inScope());
-        row(text, "revocation (fabric-wide)", figures.fabricWide());
+        row(text, "endpoint change", results.inScope());
+        row(text, "revocation (fabric-wide)", results.fabricWide());
         line(text, "");
         line(
                 text,
                 "%-28s %,.0f B/s per node (p99 %,.0f; LAN part %,.0f); connector %,.0f B/s"
-                        .formatted("idle traffic", idle.mean(), idle.p99(), idle.lan(), idle.connector()));
-        change(text, "traffic per endpoint change", figures.inScope());
-        change(text, "traffic per revocation", figures.fabricWide());
+                        .formatted(
+                                "idle traffic",
+                                idle.mean(),
+                                idle.p99(),
+                                idle.lan(),
+                                idle.connector()));
+        trafficRow(text, "traffic per endpoint change", results.inScope());
+        trafficRow(text, "traffic per revocation", results.fabricWide());
         line(
                 text,
                 "%-28s full %.2f ms, incremental %.2f ms (building the view: %.2f ms)"
@@ -67,17 +69,20 @@ public final class ScaleReport {
                                 plan.fullMillis(),
                                 plan.incrementalMillis(),
                                 plan.viewMillis()));
-        line(text, "%-28s %s".formatted("heap per edge", bytes(figures.heapBytesPerNode())));
-        var heal = figures.heal();
-        if (heal != null) {
+        line(text, "%-28s %s".formatted("heap per edge", bytes(results.heapBytesPerNode())));
+        var recovery = results.recovery();
+        if (recovery != null) {
             line(
                     text,
-                    ("%-28s records %s %.1f s after the partition ended (%,d changes" + " during it)")
+                    ("%-28s records %s %.1f s after the partition ended (%,d changes"
+                                    + " during it)")
                             .formatted(
-                                    "partition of " + trimmed(settings.partition().toSeconds() / 3600.0) + " h",
-                                    heal.isEqual() ? "converged" : "had NOT converged",
-                                    heal.seconds(),
-                                    heal.changes()));
+                                    "partition of "
+                                            + trimmed(settings.partition().toSeconds() / 3600.0)
+                                            + " h",
+                                    recovery.converged() ? "converged" : "had NOT converged",
+                                    recovery.seconds(),
+                                    recovery.changes()));
         }
         line(
                 text,
@@ -91,38 +96,36 @@ public final class ScaleReport {
         return text.toString();
     }
 
-    private static void row(StringBuilder text, String what, Spreads spreads) {
-        var times = spreads.complete();
+    private static void row(StringBuilder text, String label, PropagationStats propagation) {
+        var times = propagation.complete();
         line(
                 text,
                 "%-28s %7.2f s %7.2f s %7.2f s  %d changes, to %,.0f nodes each%s"
                         .formatted(
-                                what,
+                                label,
                                 times.p50Seconds(),
                                 times.p99Seconds(),
                                 times.maxSeconds(),
-                                spreads.changes(),
-                                spreads.keepers(),
-                                spreads.incomplete() == 0
+                                propagation.changes(),
+                                propagation.subscribers(),
+                                propagation.incomplete() == 0
                                         ? ""
-                                        : ", " + spreads.incomplete() + " NOT COMPLETE"));
+                                        : ", " + propagation.incomplete() + " NOT COMPLETE"));
     }
 
-    private static void change(StringBuilder text, String what, Spreads spreads) {
+    private static void trafficRow(StringBuilder text, String label, PropagationStats propagation) {
         line(
                 text,
                 "%-28s %s in total, %,.0f B per node in scope"
                         .formatted(
-                                what,
-                                bytes(Math.round(spreads.bytesPerChange())),
-                                spreads.bytesPerChange() / spreads.keepers()));
+                                label,
+                                bytes(Math.round(propagation.bytesPerChange())),
+                                propagation.bytesPerChange() / propagation.subscribers()));
     }
 
-    /**
-     * Returns the results as a JSON document that conforms to {@code scale.schema.json}.
-     */
+    /** Returns the results as a JSON document that conforms to {@code scale.schema.json}. */
     public Map<String, Object> document() {
-        var settings = figures.settings();
+        var settings = results.settings();
         var map = new LinkedHashMap<String, Object>();
         map.put("nodes", settings.nodes());
         map.put("sites", settings.sites());
@@ -131,9 +134,9 @@ public final class ScaleReport {
         map.put("seed", settings.seed());
         map.put("design", settings.naive() ? "naive" : "scoped");
         map.put("durationSeconds", settings.idle().toMillis() / 1e3);
-        map.put("convergence", spreads(figures.inScope()));
-        map.put("fabricWide", spreads(figures.fabricWide()));
-        var idle = figures.idle();
+        map.put("convergence", propagation(results.inScope()));
+        map.put("fabricWide", propagation(results.fabricWide()));
+        var idle = results.idle();
         map.put("idleBytesPerSecond", idle.mean());
         map.put(
                 "idle",
@@ -141,32 +144,32 @@ public final class ScaleReport {
                         "p99BytesPerSecond", idle.p99(),
                         "connectorBytesPerSecond", idle.connector(),
                         "lanBytesPerSecond", idle.lan()));
-        map.put("bytesPerChange", figures.inScope().bytesPerChange());
+        map.put("bytesPerChange", results.inScope().bytesPerChange());
         var plan = new LinkedHashMap<String, Object>();
-        plan.put("fullMillis", figures.plan().fullMillis());
-        plan.put("incrementalMillis", figures.plan().incrementalMillis());
-        plan.put("viewMillis", figures.plan().viewMillis());
+        plan.put("fullMillis", results.plan().fullMillis());
+        plan.put("incrementalMillis", results.plan().incrementalMillis());
+        plan.put("viewMillis", results.plan().viewMillis());
         map.put("plan", plan);
-        map.put("heapBytesPerNode", figures.heapBytesPerNode());
-        var heal = figures.heal();
-        if (heal != null) {
-            map.put("heal", heal(heal));
+        map.put("heapBytesPerNode", results.heapBytesPerNode());
+        var recovery = results.recovery();
+        if (recovery != null) {
+            map.put("heal", recovery(recovery));
         }
         map.put("run", cost());
         return map;
     }
 
-    private Map<String, Object> heal(ScaleFigures.Heal heal) {
+    private Map<String, Object> recovery(ScaleResults.Recovery recovery) {
         var map = new LinkedHashMap<String, Object>();
-        map.put("partitionSeconds", figures.settings().partition().toSeconds());
-        map.put("seconds", heal.seconds());
-        map.put("changes", heal.changes());
-        map.put("equal", heal.isEqual());
+        map.put("partitionSeconds", results.settings().partition().toSeconds());
+        map.put("seconds", recovery.seconds());
+        map.put("changes", recovery.changes());
+        map.put("equal", recovery.converged());
         return map;
     }
 
     private Map<String, Object> cost() {
-        var cost = figures.cost();
+        var cost = results.cost();
         var map = new LinkedHashMap<String, Object>();
         map.put("wallSeconds", cost.wallSeconds());
         map.put("virtualSeconds", cost.virtualSeconds());
@@ -175,13 +178,13 @@ public final class ScaleReport {
         return map;
     }
 
-    private static Map<String, Object> spreads(Spreads spreads) {
-        var map = spreads.complete().map();
-        map.put("arrival", spreads.arrival().map());
-        map.put("changes", spreads.changes());
-        map.put("incomplete", spreads.incomplete());
-        map.put("nodes", spreads.keepers());
-        map.put("bytesPerChange", spreads.bytesPerChange());
+    private static Map<String, Object> propagation(PropagationStats propagation) {
+        var map = propagation.complete().map();
+        map.put("arrival", propagation.arrival().map());
+        map.put("changes", propagation.changes());
+        map.put("incomplete", propagation.incomplete());
+        map.put("nodes", propagation.subscribers());
+        map.put("bytesPerChange", propagation.bytesPerChange());
         return map;
     }
 

@@ -7,19 +7,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A timer wheel that schedules simulated events in a ring of one-millisecond buckets. Events in a bucket run in insertion order. An event must be in the future and less than {@value #SPAN} milliseconds ahead.
+ * A timer wheel that schedules simulated events in a ring of one-millisecond buckets. Events in a
+ * bucket run in insertion order. An event must be in the future and less than {@value #SIZE_MILLIS}
+ * milliseconds ahead.
  */
 final class TimerWheel {
     /**
-     * The number of buckets in the timer wheel. It must be a power of two and exceed both the tick interval and the longest network delay.
+     * The number of buckets in the timer wheel. It must be a power of two and exceed both the tick
+     * interval and the longest network delay.
      */
-    static final int SPAN = 2_048;
+    static final int SIZE_MILLIS = 2_048;
 
-    private final Bucket[] ring = new Bucket[SPAN];
+    private final Bucket[] ring = new Bucket[SIZE_MILLIS];
     private long now;
 
     /**
-     * The events of one millisecond. An entry with a message is the arrival of that message, and an entry without one is a gossip tick.
+     * The events of one millisecond. An entry with a message is the arrival of that message, and an
+     * entry without one is a gossip tick.
      */
     static final class Bucket {
         private int[] from = new int[16];
@@ -84,18 +88,22 @@ final class TimerWheel {
     }
 
     /**
-     * Advances the timer wheel by one millisecond and returns the bucket that is due. The bucket is valid until the next call.
+     * Advances the timer wheel by one millisecond and returns the bucket that is due. The bucket is
+     * valid until the next call.
      */
     Bucket next() {
-        ring[(int) (now & (SPAN - 1))].clear();
+        ring[(int) (now & (SIZE_MILLIS - 1))].clear();
         now++;
-        return ring[(int) (now & (SPAN - 1))];
+        return ring[(int) (now & (SIZE_MILLIS - 1))];
     }
 
     private Bucket bucket(long at) {
-        if (at <= now || at - now >= SPAN) {
-            throw new IllegalArgumentException(("cannot schedule an event at %d ms: it is outside the timer wheel's" + " range at the current time of %d ms").formatted(at, now));
+        if (at <= now || at - now >= SIZE_MILLIS) {
+            throw new IllegalArgumentException(
+                    ("cannot schedule an event at %d ms: it is outside the timer wheel's"
+                                    + " range at the current time of %d ms")
+                            .formatted(at, now));
         }
-        return ring[(int) (at & (SPAN - 1))];
+        return ring[(int) (at & (SIZE_MILLIS - 1))];
     }
 }

@@ -10,78 +10,85 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The complete input of one simulation run. It is generated from a seed in advance, so that reduced versions of a failing scenario can be run too.
- * @param seed the seed for random choices during the run, such as packet loss, delays and torn writes
+ * The complete input of one simulation run. It is generated from a seed in advance, so that reduced
+ * versions of a failing scenario can be run too.
+ *
+ * @param seed the seed for random choices during the run, such as packet loss, delays and torn
+ *     writes
  * @param sites the sites by number; site 0 is the cloud
  * @param members the nodes by number
  * @param communities the initial member nodes of each Community
- * @param acts the scenario events, sorted by time
- * @param faultMillis the virtual time at which faults stop, links are restored and stopped nodes are started
- * @param healLoss the packet loss rate that continues after the faults stop, until the records have converged
+ * @param events the scenario events, sorted by time
+ * @param faultMillis the virtual time at which faults stop, links are restored and stopped nodes
+ *     are started
+ * @param recoveryLoss the packet loss rate that continues after the faults stop, until the records
+ *     have converged
  */
 public record Scenario(
         long seed,
         List<SiteSpec> sites,
-        List<Member> members,
+        List<ScenarioNode> members,
         List<SortedSet<Integer>> communities,
         LinkFaults links,
-        List<ScenarioEvent> acts,
+        List<ScenarioEvent> events,
         long faultMillis,
-        double healLoss) {
+        double recoveryLoss) {
     public Scenario {
         sites = List.copyOf(sites);
         members = List.copyOf(members);
         communities = communities.stream().<SortedSet<Integer>>map(TreeSet::new).toList();
-        acts = acts.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
+        events = events.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
     }
 
     /**
      * Returns whether the scenario has no faults and contains only changes to the desired state.
      */
-    public boolean isCalm() {
-        return links.onlyLosing(0).equals(links)
-                && healLoss == 0
-                && acts.stream()
-                        .allMatch(act ->
-                                act instanceof ScenarioEvent.Joins
-                                        || act instanceof ScenarioEvent.Leaves
-                                        || act instanceof ScenarioEvent.PodsOfAll
-                                        || act instanceof ScenarioEvent.PodsOfNode);
+    public boolean isFaultFree() {
+        return links.withOnlyLoss(0).equals(links)
+                && recoveryLoss == 0
+                && events.stream()
+                        .allMatch(event ->
+                                event instanceof ScenarioEvent.CommunityJoined
+                                        || event instanceof ScenarioEvent.CommunityLeft
+                                        || event instanceof ScenarioEvent.FabricCidrsChanged
+                                        || event instanceof ScenarioEvent.NodeCidrsChanged);
     }
 
-    /**
-     * Returns whether a node is a connector. All nodes at the cloud site are connectors.
-     */
+    /** Returns whether a node is a connector. All nodes at the cloud site are connectors. */
     public boolean isConnector(int node) {
         return members.get(node).site() == 0;
     }
 
     /**
-     * Returns whether a node is a relay. Edges with a public address and an odd node number are relays.
+     * Returns whether a node is a relay. Edges with a public address and an odd node number are
+     * relays.
      */
     public boolean isRelay(int node) {
-        return !isConnector(node) && members.get(node).annotated() && node % 2 == 1;
+        return !isConnector(node) && members.get(node).hasPublicAddress() && node % 2 == 1;
     }
 
-    public Scenario withActs(List<ScenarioEvent> wanted) {
+    public Scenario withEvents(List<ScenarioEvent> newEvents) {
         return new Scenario(
-                seed, sites, members, communities, links, wanted, faultMillis, healLoss);
+                seed, sites, members, communities, links, newEvents, faultMillis, recoveryLoss);
     }
 
-    public Scenario withLinks(LinkFaults wanted, double loss) {
-        return new Scenario(seed, sites, members, communities, wanted, acts, faultMillis, loss);
-    }
-
-/**
-     * Returns a copy of the scenario whose faults stop at the given virtual time. Later events are dropped.
-     */
-    public Scenario until(long millis) {
-        var kept = acts.stream().filter(act -> act.at() < millis).toList();
-        return new Scenario(seed, sites, members, communities, links, kept, millis, healLoss);
+    public Scenario withLinks(LinkFaults newLinks, double loss) {
+        return new Scenario(seed, sites, members, communities, newLinks, events, faultMillis, loss);
     }
 
     /**
-     * Returns a copy of the scenario without its last node and that node's events, or null if only two nodes are left.
+     * Returns a copy of the scenario whose faults stop at the given virtual time. Later events are
+     * dropped.
+     */
+    public Scenario until(long millis) {
+        var earlier = events.stream().filter(event -> event.at() < millis).toList();
+        return new Scenario(
+                seed, sites, members, communities, links, earlier, millis, recoveryLoss);
+    }
+
+    /**
+     * Returns a copy of the scenario without its last node and that node's events, or null if only
+     * two nodes are left.
      */
     public @Nullable Scenario withoutLastMember() {
         int last = members.size() - 1;
@@ -96,8 +103,8 @@ public record Scenario(
                 members.subList(0, last),
                 without,
                 links,
-                acts.stream().filter(act -> !act.concerns(last)).toList(),
+                events.stream().filter(event -> !event.concerns(last)).toList(),
                 faultMillis,
-                healLoss);
+                recoveryLoss);
     }
 }

@@ -3,7 +3,8 @@
 package io.selvedge.sim.scenario;
 
 /**
- * A fault or change that a scenario injects into the simulation at a virtual time in milliseconds. Nodes are identified by their numbers.
+ * A fault or change that a scenario injects into the simulation at a virtual time in milliseconds.
+ * Nodes are identified by their numbers.
  */
 public sealed interface ScenarioEvent {
     long at();
@@ -12,9 +13,9 @@ public sealed interface ScenarioEvent {
     default boolean concerns(int node) {
         return switch (this) {
             case NodeEvent event -> event.node() == node;
-            case Cut cut -> cut.from() == node || cut.to() == node;
-            case Mend restored -> restored.from() == node || restored.to() == node;
-            case NatForgets _, PodsOfAll _, JournalFails _ -> false;
+            case LinkCut cut -> cut.from() == node || cut.to() == node;
+            case LinkRestored restored -> restored.from() == node || restored.to() == node;
+            case NatReset _, FabricCidrsChanged _, JournalFailed _ -> false;
         };
     }
 
@@ -23,147 +24,103 @@ public sealed interface ScenarioEvent {
         int node();
     }
 
-    /**
-     * Cuts a link, so that datagrams from one node to another are lost from now on.
-     */
-    record Cut(long at, int from, int to, boolean bothWays) implements ScenarioEvent {}
+    /** Cuts a link, so that datagrams from one node to another are lost from now on. */
+    record LinkCut(long at, int from, int to, boolean bidirectional) implements ScenarioEvent {}
 
-/**
-     * Restores a link that was cut.
-     */
-    record Mend(long at, int from, int to, boolean bothWays) implements ScenarioEvent {}
+    /** Restores a link that was cut. */
+    record LinkRestored(long at, int from, int to, boolean bidirectional)
+            implements ScenarioEvent {}
 
     /**
-     * Cuts a node off from all nodes outside its LAN. Isolating the connector simulates a cloud outage.
+     * Cuts a node off from all nodes outside its LAN. Isolating the connector simulates a cloud
+     * outage.
      */
-    record Isolate(long at, int node) implements NodeEvent {}
+    record NodeIsolated(long at, int node) implements NodeEvent {}
 
-/**
-     * Restores the links of an isolated node.
-     */
-    record Rejoin(long at, int node) implements NodeEvent {}
+    /** Restores the links of an isolated node. */
+    record NodeReconnected(long at, int node) implements NodeEvent {}
 
     /**
      * Crashes a node agent after a number of steps.
+     *
      * @param reboot whether the host goes down too, losing its kernel state and IKE daemons
      */
-    record Crash(long at, int node, int steps, boolean reboot) implements NodeEvent {}
+    record NodeCrashed(long at, int node, int steps, boolean reboot) implements NodeEvent {}
 
-/**
-     * Starts a node agent that is not running, and powers on its host if necessary.
-     */
-    record Start(long at, int node) implements NodeEvent {}
+    /** Starts a node agent that is not running, and powers on its host if necessary. */
+    record NodeStarted(long at, int node) implements NodeEvent {}
 
-    /**
-     * Steps the wall clock of a node by the given number of milliseconds.
-     */
-    record ClockJumps(long at, int node, long millis) implements NodeEvent {}
+    /** Steps the wall clock of a node by the given number of milliseconds. */
+    record ClockJumped(long at, int node, long millis) implements NodeEvent {}
 
-    /**
-     * Makes the clocks of a node run fast or slow, by a rate in parts per thousand.
-     */
-    record ClockDrifts(long at, int node, int perMille) implements NodeEvent {}
+    /** Makes the clocks of a node run fast or slow, by a rate in parts per thousand. */
+    record ClockDrifted(long at, int node, int perMille) implements NodeEvent {}
 
-/**
-     * Clears all mappings of a site's NAT gateway.
-     */
-    record NatForgets(long at, int site) implements ScenarioEvent {}
+    /** Clears all mappings of a site's NAT gateway. */
+    record NatReset(long at, int site) implements ScenarioEvent {}
 
-    /**
-     * Assigns a node a different underlay address.
-     */
-    record Moves(long at, int node) implements NodeEvent {}
+    /** Assigns a node a different underlay address. */
+    record AddressChanged(long at, int node) implements NodeEvent {}
 
-/**
-     * Adds a node to a Community.
-     */
-    record Joins(long at, int community, int node) implements NodeEvent {}
+    /** Adds a node to a Community. */
+    record CommunityJoined(long at, int community, int node) implements NodeEvent {}
 
-/**
-     * Removes a node from a Community.
-     */
-    record Leaves(long at, int community, int node) implements NodeEvent {}
+    /** Removes a node from a Community. */
+    record CommunityLeft(long at, int community, int node) implements NodeEvent {}
+
+    /** Adds a second pod CIDR to the fabric, or removes it again. */
+    record FabricCidrsChanged(long at, boolean added) implements ScenarioEvent {}
+
+    /** Adds a second pod CIDR to a node, or removes it again. */
+    record NodeCidrsChanged(long at, int node, boolean added) implements NodeEvent {}
 
     /**
-     * Adds a second pod CIDR to the fabric, or removes it again.
+     * Starts a node's pod of a service. If the pod already runs, it is restarted with a different
+     * address.
      */
-    record PodsOfAll(long at, boolean more) implements ScenarioEvent {}
+    record PodStarted(long at, int node, int service) implements NodeEvent {}
 
-    /**
-     * Adds a second pod CIDR to a node, or removes it again.
-     */
-    record PodsOfNode(long at, int node, boolean more) implements NodeEvent {}
+    /** Stops a node's pod of a service. */
+    record PodStopped(long at, int node, int service) implements NodeEvent {}
 
-    /**
-     * Starts a node's pod of a service. If the pod already runs, it is restarted with a different address.
-     */
-    record PodStarts(long at, int node, int service) implements NodeEvent {}
+    /** Removes a node from the desired state, which revokes its key. */
+    record NodeRemoved(long at, int node) implements NodeEvent {}
 
-/**
-     * Stops a node's pod of a service.
-     */
-    record PodEnds(long at, int node, int service) implements NodeEvent {}
-
-    /**
-     * Removes a node from the desired state, which revokes its key.
-     */
-    record Removed(long at, int node) implements NodeEvent {}
-
-    /**
-     * Injects a fault into the next calls of one of a node's drivers.
-     */
-    record DriverFaults(long at, int node, Part part, Wrong wrong, int times)
+    /** Injects a fault into the next calls of one of a node's drivers. */
+    record DriverFaulted(long at, int node, DriverKind driver, FaultKind fault, int times)
             implements NodeEvent {}
 
     /**
      * Blocks reconciliation on a node for the given number of milliseconds, as if a driver hung.
      */
-    record DriverHangs(long at, int node, long millis) implements NodeEvent {}
+    record DriverHung(long at, int node, long millis) implements NodeEvent {}
 
-/**
-     * Limits the free space on a node's disk to the given number of bytes.
-     */
-    record DiskFills(long at, int node, long bytesLeft) implements NodeEvent {}
+    /** Limits the free space on a node's disk to the given number of bytes. */
+    record DiskFilled(long at, int node, long bytesLeft) implements NodeEvent {}
 
-/**
-     * Removes the limit on the free space of a node's disk.
-     */
-    record DiskFrees(long at, int node) implements NodeEvent {}
+    /** Removes the limit on the free space of a node's disk. */
+    record DiskFreed(long at, int node) implements NodeEvent {}
 
-    /**
-     * Powers off a host and erases its disk. The node's enrollment remains available.
-     */
-    record LosesDisk(long at, int node) implements NodeEvent {}
+    /** Powers off a host and erases its disk. The node's enrollment remains available. */
+    record DiskLost(long at, int node) implements NodeEvent {}
 
-    /**
-     * Flips random bits in the record files of a stopped node.
-     */
-    record DiskRots(long at, int node, int bits) implements NodeEvent {}
+    /** Flips random bits in the record files of a stopped node. */
+    record DiskCorrupted(long at, int node, int bits) implements NodeEvent {}
 
-    /**
-     * Makes the next writes to the authority's journal fail.
-     */
-    record JournalFails(long at, int times) implements ScenarioEvent {}
+    /** Makes the next writes to the authority's journal fail. */
+    record JournalFailed(long at, int times) implements ScenarioEvent {}
 
-    /**
-     * Restarts one of a node's IKE daemons, which loses its state.
-     */
-    record DaemonRestarts(long at, int node, boolean direct) implements NodeEvent {}
+    /** Restarts one of a node's IKE daemons, which loses its state. */
+    record DaemonRestarted(long at, int node, boolean direct) implements NodeEvent {}
 
-    /**
-     * Makes one of a node's IKE daemons rekey all its CHILD_SAs.
-     */
-    record Rekeys(long at, int node, boolean direct) implements NodeEvent {}
+    /** Makes one of a node's IKE daemons rekey all its CHILD_SAs. */
+    record ChildSasRekeyed(long at, int node, boolean direct) implements NodeEvent {}
 
-    /**
-     * Makes a node with a valid key sign and send malicious records.
-     */
-    record Misuses(long at, int node, Misuse kind) implements NodeEvent {}
+    /** Makes a node with a valid key sign and send malicious records. */
+    record KeyMisused(long at, int node, Misuse kind) implements NodeEvent {}
 
-    /**
-     * The drivers of a simulated host into which faults can be injected.
-     */
-    enum Part {
+    /** The drivers of a simulated host into which faults can be injected. */
+    enum DriverKind {
         IP,
         FILTER,
         CNI,
@@ -172,59 +129,33 @@ public sealed interface ScenarioEvent {
         DIRECT
     }
 
-    /**
-     * The kinds of fault that can be injected into a simulated driver.
-     */
-    enum Wrong {
-        /**
-         * The driver applies half of a change and reports the failure.
-         */
+    /** The kinds of fault that can be injected into a simulated driver. */
+    enum FaultKind {
+        /** The driver applies half of a change and reports the failure. */
         FAILS,
-        /**
-         * The driver applies half of a change but reports success.
-         */
+        /** The driver applies half of a change but reports success. */
         LIES,
-        /**
-         * The driver fails when its state is queried.
-         */
+        /** The driver fails when its state is queried. */
         IS_BLIND
     }
 
-    /**
-     * The kinds of malicious record that a hostile node can sign with its valid key.
-     */
+    /** The kinds of malicious record that a hostile node can sign with its valid key. */
     enum Misuse {
-        /**
-         * The hostile node signs two different endpoint records with the same version.
-         */
+        /** The hostile node signs two different endpoint records with the same version. */
         EQUIVOCATION,
-        /**
-         * The hostile node signs a grant for itself that includes every Community.
-         */
+        /** The hostile node signs a grant for itself that includes every Community. */
         SELF_GRANT,
-        /**
-         * The hostile node signs a Community record that lists all nodes, including itself.
-         */
+        /** The hostile node signs a Community record that lists all nodes, including itself. */
         OWN_COMMUNITY,
-        /**
-         * The hostile node signs an endpoint record for another node.
-         */
+        /** The hostile node signs an endpoint record for another node. */
         FOREIGN_ENDPOINT,
-        /**
-         * The hostile node signs an observed-endpoint record, which only connectors may do.
-         */
+        /** The hostile node signs an observed-endpoint record, which only connectors may do. */
         FALSE_OBSERVATION,
-        /**
-         * The hostile node signs a revocation of another node's key.
-         */
+        /** The hostile node signs a revocation of another node's key. */
         FALSE_REVOCATION,
-        /**
-         * The hostile node publishes an endpoint record that contains an overlay address.
-         */
+        /** The hostile node publishes an endpoint record that contains an overlay address. */
         LYING_ENDPOINT,
-        /**
-         * The hostile node sends a large number of records at once.
-         */
+        /** The hostile node sends a large number of records at once. */
         FLOOD
     }
 }

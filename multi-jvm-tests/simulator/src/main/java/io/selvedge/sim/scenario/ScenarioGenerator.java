@@ -3,9 +3,9 @@
 package io.selvedge.sim.scenario;
 
 import io.selvedge.sim.net.LinkFaults;
+import io.selvedge.sim.scenario.ScenarioEvent.DriverKind;
+import io.selvedge.sim.scenario.ScenarioEvent.FaultKind;
 import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
-import io.selvedge.sim.scenario.ScenarioEvent.Part;
-import io.selvedge.sim.scenario.ScenarioEvent.Wrong;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -15,96 +15,105 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled independently, so that scenarios with few fault classes, which expose different bugs, occur as well as scenarios with many.
+ * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled
+ * independently, so that scenarios with few fault classes, which expose different bugs, occur as
+ * well as scenarios with many.
  */
 public final class ScenarioGenerator {
-    private static final long HOUR = 3_600_000;
+    private static final long HOUR_MILLIS = 3_600_000;
 
     private final SplittableRandom random;
     private final long seed;
     private final List<SiteSpec> sites = new ArrayList<>();
-    private final List<Member> members = new ArrayList<>();
+    private final List<ScenarioNode> members = new ArrayList<>();
     private final List<SortedSet<Integer>> communities = new ArrayList<>();
-    private final List<ScenarioEvent> acts = new ArrayList<>();
-    private long until;
+    private final List<ScenarioEvent> events = new ArrayList<>();
+    private long faultMillis;
 
     private ScenarioGenerator(long seed) {
         this.seed = seed;
         this.random = new SplittableRandom(seed);
     }
 
-/**
-     * Generates a scenario with faults. The same seed always produces the same scenario.
-     */
+    /** Generates a scenario with faults. The same seed always produces the same scenario. */
     public static Scenario scenario(long seed) {
-        return new ScenarioGenerator(seed).draw();
+        return new ScenarioGenerator(seed).generate();
     }
 
     /**
-     * Generates a scenario without faults, in which only the desired state changes: Community membership and pod CIDRs.
+     * Generates a scenario without faults, in which only the desired state changes: Community
+     * membership and pod CIDRs.
      */
-    public static Scenario calm(long seed) {
-        return new ScenarioGenerator(seed).drawCalm();
+    public static Scenario faultFree(long seed) {
+        return new ScenarioGenerator(seed).generateFaultFree();
     }
 
-    private Scenario drawCalm() {
-        until = 60_000;
-        places();
-        groups();
+    private Scenario generateFaultFree() {
+        faultMillis = 60_000;
+        addSitesAndNodes();
+        addCommunities();
         addEvents(
-                12, at -> new ScenarioEvent.Joins(at, random.nextInt(communities.size()), edge()));
+                12,
+                at ->
+                        new ScenarioEvent.CommunityJoined(
+                                at, random.nextInt(communities.size()), edge()));
         addEvents(
-                4, at -> new ScenarioEvent.Leaves(at, random.nextInt(communities.size()), edge()));
+                4,
+                at ->
+                        new ScenarioEvent.CommunityLeft(
+                                at, random.nextInt(communities.size()), edge()));
         var links = new LinkFaults(0, 1 + random.nextInt(60), 1 + random.nextInt(40), 0, 0, 0, 0);
-        ranges();
-        return new Scenario(seed, sites, members, communities, links, acts, until, 0);
+        addCidrChanges();
+        return new Scenario(seed, sites, members, communities, links, events, faultMillis, 0);
     }
 
-    private Scenario draw() {
-        until = 20_000 + random.nextLong(50_000);
-        places();
-        groups();
-        cuts();
-        crashes();
-        clocks();
-        ways();
-        intent();
-        drivers();
-        disks();
-        if (half()) {
-            addEvents(2, at -> new ScenarioEvent.Misuses(at, edge(), pick(Misuse.values())));
+    private Scenario generate() {
+        faultMillis = 20_000 + random.nextLong(50_000);
+        addSitesAndNodes();
+        addCommunities();
+        addLinkCuts();
+        addCrashes();
+        addClockFaults();
+        addPathFaults();
+        addIntentChanges();
+        addDriverFaults();
+        addFullDisks();
+        if (coinFlip()) {
+            addEvents(2, at -> new ScenarioEvent.KeyMisused(at, edge(), pick(Misuse.values())));
         }
         if (random.nextInt(200) == 0) {
-            cutForAnHour();
+            addHourLongOutage();
         }
-        double healLoss = random.nextInt(3) == 0 ? 0.2 : random.nextInt(2) == 0 ? 0.02 : 0;
+        double recoveryLoss = random.nextInt(3) == 0 ? 0.2 : random.nextInt(2) == 0 ? 0.02 : 0;
         var links = links();
-        losses();
-        ranges();
-        services();
-        standbys();
-        addEvents(3, at -> new ScenarioEvent.Rekeys(at, node(), half()));
-        return new Scenario(seed, sites, members, communities, links, acts, until, healLoss);
+        addStorageFaults();
+        addCidrChanges();
+        addServicePods();
+        addStandbyConnectors();
+        addEvents(3, at -> new ScenarioEvent.ChildSasRekeyed(at, node(), coinFlip()));
+        return new Scenario(
+                seed, sites, members, communities, links, events, faultMillis, recoveryLoss);
     }
 
-    private void places() {
+    private void addSitesAndNodes() {
         int size = 2 + random.nextInt(9);
         int count = 1 + random.nextInt(Math.max(1, size - 1));
         sites.add(new SiteSpec(0, false));
         for (int site = 0; site < count; site++) {
             boolean nat = random.nextInt(3) != 0;
-            sites.add(new SiteSpec(nat ? 20_000 + random.nextInt(160_000) : 0, half()));
+            sites.add(new SiteSpec(nat ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
         }
-        members.add(new Member(0, true, 0));
+        members.add(new ScenarioNode(0, true, 0));
         for (int node = 1; node < size; node++) {
             int site = 1 + random.nextInt(count);
-            long start = random.nextInt(8) == 0 ? random.nextLong(until) : random.nextLong(3_000);
-            boolean annotated = !sites.get(site).hasNat() && random.nextInt(3) == 0;
-            members.add(new Member(site, annotated, start));
+            long start =
+                    random.nextInt(8) == 0 ? random.nextLong(faultMillis) : random.nextLong(3_000);
+            boolean hasPublicAddress = !sites.get(site).hasNat() && random.nextInt(3) == 0;
+            members.add(new ScenarioNode(site, hasPublicAddress, start));
         }
     }
 
-    private void groups() {
+    private void addCommunities() {
         int count = 1 + random.nextInt(3);
         for (int community = 0; community < count; community++) {
             var nodes = new TreeSet<Integer>();
@@ -120,224 +129,232 @@ public final class ScenarioGenerator {
     private LinkFaults links() {
         boolean bad = random.nextInt(4) != 0;
         return new LinkFaults(
-                bad && half() ? random.nextDouble() * 0.3 : 0,
+                bad && coinFlip() ? random.nextDouble() * 0.3 : 0,
                 1 + random.nextInt(60),
                 1 + random.nextInt(40),
-                bad && half() ? random.nextDouble() * 0.1 : 0,
-                bad && half() ? random.nextDouble() * 0.05 : 0,
-                bad && half() ? random.nextDouble() * 0.05 : 0,
+                bad && coinFlip() ? random.nextDouble() * 0.1 : 0,
+                bad && coinFlip() ? random.nextDouble() * 0.05 : 0,
+                bad && coinFlip() ? random.nextDouble() * 0.05 : 0,
                 bad && random.nextInt(4) == 0 ? 20_000 + random.nextInt(200_000) : 0);
     }
 
-    private void cuts() {
-        if (half()) {
-            many(
+    private void addLinkCuts() {
+        if (coinFlip()) {
+            repeatRandomly(
                     6,
                     at -> {
                         int from = node();
                         int to = other(from);
-                        boolean both = half();
-                        acts.add(new ScenarioEvent.Cut(at, from, to, both));
-                        acts.add(
-                                new ScenarioEvent.Mend(
+                        boolean both = coinFlip();
+                        events.add(new ScenarioEvent.LinkCut(at, from, to, both));
+                        events.add(
+                                new ScenarioEvent.LinkRestored(
                                         at + random.nextLong(30_000), from, to, both));
                     });
         }
         if (random.nextInt(4) == 0) {
             int from = edge();
-            for (long at = random.nextLong(until); at < until; at += 1_500) {
-                acts.add(new ScenarioEvent.Cut(at, from, 0, true));
-                acts.add(new ScenarioEvent.Mend(at + 700, from, 0, true));
+            for (long at = random.nextLong(faultMillis); at < faultMillis; at += 1_500) {
+                events.add(new ScenarioEvent.LinkCut(at, from, 0, true));
+                events.add(new ScenarioEvent.LinkRestored(at + 700, from, 0, true));
             }
         }
         if (random.nextInt(3) == 0) {
-            many(
+            repeatRandomly(
                     2,
                     at -> {
                         int node = random.nextInt(3) == 0 ? 0 : node();
-                        acts.add(new ScenarioEvent.Isolate(at, node));
-                        acts.add(new ScenarioEvent.Rejoin(at + random.nextLong(40_000), node));
+                        events.add(new ScenarioEvent.NodeIsolated(at, node));
+                        events.add(
+                                new ScenarioEvent.NodeReconnected(
+                                        at + random.nextLong(40_000), node));
                     });
         }
     }
 
-    private void cutForAnHour() {
-        long at = until;
-        int node = half() ? 0 : node();
-        until += HOUR;
-        acts.add(new ScenarioEvent.Isolate(at, node));
-        if (half()) {
-            acts.add(new ScenarioEvent.Moves(at + HOUR / 2, edge()));
+    private void addHourLongOutage() {
+        long at = faultMillis;
+        int node = coinFlip() ? 0 : node();
+        faultMillis += HOUR_MILLIS;
+        events.add(new ScenarioEvent.NodeIsolated(at, node));
+        if (coinFlip()) {
+            events.add(new ScenarioEvent.AddressChanged(at + HOUR_MILLIS / 2, edge()));
         }
-        if (half()) {
-            acts.add(new ScenarioEvent.Removed(at + HOUR / 2, edge()));
+        if (coinFlip()) {
+            events.add(new ScenarioEvent.NodeRemoved(at + HOUR_MILLIS / 2, edge()));
         }
     }
 
-    private void crashes() {
-        if (half()) {
-            many(
+    private void addCrashes() {
+        if (coinFlip()) {
+            repeatRandomly(
                     4,
                     at -> {
                         int node = node();
-                        acts.add(
-                                new ScenarioEvent.Crash(
+                        events.add(
+                                new ScenarioEvent.NodeCrashed(
                                         at, node, 1 + random.nextInt(40), random.nextInt(3) == 0));
-                        acts.add(
-                                new ScenarioEvent.Start(
+                        events.add(
+                                new ScenarioEvent.NodeStarted(
                                         at + 1_000 + random.nextLong(15_000), node));
                     });
         }
     }
 
-    private void clocks() {
-        if (half()) {
-            many(
+    private void addClockFaults() {
+        if (coinFlip()) {
+            repeatRandomly(
                     3,
                     at -> {
-                        long far = random.nextInt(3) == 0 ? 400L * 24 * HOUR : 60_000;
-                        acts.add(
-                                new ScenarioEvent.ClockJumps(
-                                        at, node(), random.nextLong(2 * far) - far));
+                        long maxJump = random.nextInt(3) == 0 ? 400L * 24 * HOUR_MILLIS : 60_000;
+                        events.add(
+                                new ScenarioEvent.ClockJumped(
+                                        at, node(), random.nextLong(2 * maxJump) - maxJump));
                     });
-            addEvents(2, at -> new ScenarioEvent.ClockDrifts(at, node(), random.nextInt(101) - 50));
+            addEvents(
+                    2, at -> new ScenarioEvent.ClockDrifted(at, node(), random.nextInt(101) - 50));
         }
     }
 
-    private void ways() {
-        if (half()) {
-            addEvents(3, at -> new ScenarioEvent.NatForgets(at, random.nextInt(sites.size())));
+    private void addPathFaults() {
+        if (coinFlip()) {
+            addEvents(3, at -> new ScenarioEvent.NatReset(at, random.nextInt(sites.size())));
         }
-        if (half()) {
-            addEvents(3, at -> new ScenarioEvent.Moves(at, edge()));
+        if (coinFlip()) {
+            addEvents(3, at -> new ScenarioEvent.AddressChanged(at, edge()));
         }
         if (random.nextInt(3) == 0) {
-            addEvents(2, at -> new ScenarioEvent.DaemonRestarts(at, node(), half()));
+            addEvents(2, at -> new ScenarioEvent.DaemonRestarted(at, node(), coinFlip()));
         }
     }
 
-    private void intent() {
-        if (half()) {
-            many(
+    private void addIntentChanges() {
+        if (coinFlip()) {
+            repeatRandomly(
                     4,
                     at -> {
                         int community = random.nextInt(communities.size());
-                        acts.add(
-                                half()
-                                        ? new ScenarioEvent.Joins(at, community, edge())
-                                        : new ScenarioEvent.Leaves(at, community, edge()));
+                        events.add(
+                                coinFlip()
+                                        ? new ScenarioEvent.CommunityJoined(at, community, edge())
+                                        : new ScenarioEvent.CommunityLeft(at, community, edge()));
                     });
         }
         if (random.nextInt(3) == 0) {
-            addEvents(1, at -> new ScenarioEvent.Removed(at, edge()));
+            addEvents(1, at -> new ScenarioEvent.NodeRemoved(at, edge()));
         }
     }
 
-    private void drivers() {
-        if (half()) {
-            many(
+    private void addDriverFaults() {
+        if (coinFlip()) {
+            repeatRandomly(
                     5,
                     at -> {
-                        var part = pick(Part.values());
-                        var wrong = pick(Wrong.values());
-                        acts.add(
-                                new ScenarioEvent.DriverFaults(
-                                        at, node(), part, wrong, 1 + random.nextInt(3)));
+                        var driver = pick(DriverKind.values());
+                        var fault = pick(FaultKind.values());
+                        events.add(
+                                new ScenarioEvent.DriverFaulted(
+                                        at, node(), driver, fault, 1 + random.nextInt(3)));
                     });
         }
         if (random.nextInt(3) == 0) {
-            addEvents(2, at -> new ScenarioEvent.DriverHangs(at, node(), random.nextLong(12_000)));
+            addEvents(2, at -> new ScenarioEvent.DriverHung(at, node(), random.nextLong(12_000)));
         }
     }
 
-    private void disks() {
+    private void addFullDisks() {
         if (random.nextInt(3) == 0) {
-            many(
+            repeatRandomly(
                     2,
                     at -> {
                         int node = node();
-                        acts.add(new ScenarioEvent.DiskFills(at, node, random.nextLong(4_000)));
-                        acts.add(new ScenarioEvent.DiskFrees(at + random.nextLong(20_000), node));
+                        events.add(new ScenarioEvent.DiskFilled(at, node, random.nextLong(4_000)));
+                        events.add(new ScenarioEvent.DiskFreed(at + random.nextLong(20_000), node));
                     });
         }
     }
 
-    /**
-     * Adds storage faults: lost disks, corrupted record files and failed journal writes.
-     */
-    private void losses() {
+    /** Adds storage faults: lost disks, corrupted record files and failed journal writes. */
+    private void addStorageFaults() {
         if (random.nextInt(6) == 0) {
-            many(
+            repeatRandomly(
                     2,
                     at -> {
                         int node = node();
-                        acts.add(new ScenarioEvent.LosesDisk(at, node));
-                        acts.add(new ScenarioEvent.Start(at + 500 + random.nextLong(10_000), node));
+                        events.add(new ScenarioEvent.DiskLost(at, node));
+                        events.add(
+                                new ScenarioEvent.NodeStarted(
+                                        at + 500 + random.nextLong(10_000), node));
                     });
         }
         if (random.nextInt(4) == 0) {
-            many(
+            repeatRandomly(
                     2,
                     at -> {
                         int node = node();
-                        acts.add(new ScenarioEvent.Crash(at, node, 1, half()));
-                        acts.add(
-                                new ScenarioEvent.DiskRots(
+                        events.add(new ScenarioEvent.NodeCrashed(at, node, 1, coinFlip()));
+                        events.add(
+                                new ScenarioEvent.DiskCorrupted(
                                         at + 3_000, node, 1 + random.nextInt(4)));
-                        acts.add(
-                                new ScenarioEvent.Start(
+                        events.add(
+                                new ScenarioEvent.NodeStarted(
                                         at + 3_500 + random.nextLong(10_000), node));
                     });
         }
         if (random.nextInt(4) == 0) {
-            addEvents(3, at -> new ScenarioEvent.JournalFails(at, 1 + random.nextInt(2)));
+            addEvents(3, at -> new ScenarioEvent.JournalFailed(at, 1 + random.nextInt(2)));
         }
     }
 
     /**
-     * Adds pod CIDRs and removes them again within three seconds. The two ends of a tunnel learn of these changes at different times.
+     * Adds pod CIDRs and removes them again within three seconds. The two ends of a tunnel learn of
+     * these changes at different times.
      */
-    private void ranges() {
-        if (half()) {
-            many(
+    private void addCidrChanges() {
+        if (coinFlip()) {
+            repeatRandomly(
                     3,
                     at -> {
-                        acts.add(new ScenarioEvent.PodsOfAll(at, true));
-                        acts.add(new ScenarioEvent.PodsOfAll(at + random.nextLong(3_000), false));
+                        events.add(new ScenarioEvent.FabricCidrsChanged(at, true));
+                        events.add(
+                                new ScenarioEvent.FabricCidrsChanged(
+                                        at + random.nextLong(3_000), false));
                     });
         }
-        if (half()) {
-            many(
+        if (coinFlip()) {
+            repeatRandomly(
                     3,
                     at -> {
                         int node = edge();
-                        acts.add(new ScenarioEvent.PodsOfNode(at, node, true));
-                        acts.add(
-                                new ScenarioEvent.PodsOfNode(
+                        events.add(new ScenarioEvent.NodeCidrsChanged(at, node, true));
+                        events.add(
+                                new ScenarioEvent.NodeCidrsChanged(
                                         at + random.nextLong(3_000), node, false));
                     });
         }
     }
 
     /**
-     * Adds service pods that run from the start, and others that start and stop regardless of any network partition.
+     * Adds service pods that run from the start, and others that start and stop regardless of any
+     * network partition.
      */
-    private void services() {
+    private void addServicePods() {
         if (random.nextInt(3) == 0) {
-            addEvents(8, _ -> new ScenarioEvent.PodStarts(0, node(), random.nextInt(3)));
+            addEvents(8, _ -> new ScenarioEvent.PodStarted(0, node(), random.nextInt(3)));
             addEvents(
                     10,
                     at ->
                             random.nextInt(3) == 0
-                                    ? new ScenarioEvent.PodEnds(at, node(), random.nextInt(3))
-                                    : new ScenarioEvent.PodStarts(at, node(), random.nextInt(3)));
+                                    ? new ScenarioEvent.PodStopped(at, node(), random.nextInt(3))
+                                    : new ScenarioEvent.PodStarted(at, node(), random.nextInt(3)));
         }
     }
 
     /**
-     * Adds one or two standby connectors, and outages of any connector: links cut in one or both directions, isolation or power loss.
+     * Adds one or two standby connectors, and outages of any connector: links cut in one or both
+     * directions, isolation or power loss.
      */
-    private void standbys() {
+    private void addStandbyConnectors() {
         if (random.nextInt(3) != 0) {
             return;
         }
@@ -345,50 +362,55 @@ public final class ScenarioGenerator {
         var connectors = new ArrayList<>(List.of(0));
         for (int more = random.nextInt(4) == 0 ? 2 : 1; more > 0; more--) {
             connectors.add(members.size());
-            members.add(new Member(0, true, random.nextLong(3_000)));
+            members.add(new ScenarioNode(0, true, random.nextLong(3_000)));
         }
-        many(
+        repeatRandomly(
                 6,
                 at -> {
                     int connector = connectors.get(random.nextInt(connectors.size()));
                     int edge = 1 + random.nextInt(edges);
                     long end = at + random.nextLong(30_000);
-                    boolean both = half();
-                    acts.addAll(
+                    boolean both = coinFlip();
+                    events.addAll(
                             switch (random.nextInt(4)) {
                                 case 0 ->
                                         List.of(
-                                                new ScenarioEvent.Cut(at, edge, connector, both),
-                                                new ScenarioEvent.Mend(end, edge, connector, both));
+                                                new ScenarioEvent.LinkCut(
+                                                        at, edge, connector, both),
+                                                new ScenarioEvent.LinkRestored(
+                                                        end, edge, connector, both));
                                 case 1 ->
                                         List.of(
-                                                new ScenarioEvent.Cut(at, connector, edge, both),
-                                                new ScenarioEvent.Mend(end, connector, edge, both));
+                                                new ScenarioEvent.LinkCut(
+                                                        at, connector, edge, both),
+                                                new ScenarioEvent.LinkRestored(
+                                                        end, connector, edge, both));
                                 case 2 ->
                                         List.of(
-                                                new ScenarioEvent.Isolate(at, connector),
-                                                new ScenarioEvent.Rejoin(end, connector));
+                                                new ScenarioEvent.NodeIsolated(at, connector),
+                                                new ScenarioEvent.NodeReconnected(end, connector));
                                 default ->
                                         List.of(
-                                                new ScenarioEvent.Crash(at, connector, 1, true),
-                                                new ScenarioEvent.Start(end, connector));
+                                                new ScenarioEvent.NodeCrashed(
+                                                        at, connector, 1, true),
+                                                new ScenarioEvent.NodeStarted(end, connector));
                             });
                 });
     }
 
-    private void many(int most, LongConsumer draw) {
-        int count = 1 + random.nextInt(most);
+    private void repeatRandomly(int maxCount, LongConsumer addEvent) {
+        int count = 1 + random.nextInt(maxCount);
         for (int i = 0; i < count; i++) {
-            draw.accept(random.nextLong(until));
+            addEvent.accept(random.nextLong(faultMillis));
         }
     }
 
-    /** Adds between one and {@code most} events, each at a random time. */
-    private void addEvents(int most, LongFunction<ScenarioEvent> event) {
-        many(most, at -> acts.add(event.apply(at)));
+    /** Adds between one and {@code maxCount} events, each at a random time. */
+    private void addEvents(int maxCount, LongFunction<ScenarioEvent> event) {
+        repeatRandomly(maxCount, at -> events.add(event.apply(at)));
     }
 
-    private boolean half() {
+    private boolean coinFlip() {
         return random.nextBoolean();
     }
 

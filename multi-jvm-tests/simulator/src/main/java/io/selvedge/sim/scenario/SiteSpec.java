@@ -4,12 +4,16 @@ package io.selvedge.sim.scenario;
 
 /**
  * The definition of one site in a simulation scenario.
- * @param natTimeoutMillis the idle timeout of the site's NAT mappings, or zero if the site has no NAT
- * @param strict whether the NAT accepts inbound packets only from endpoints that the internal node has contacted
+ *
+ * @param natTimeoutMillis the idle timeout of the site's NAT mappings, or zero if the site has no
+ *     NAT
+ * @param strict whether the NAT accepts inbound packets only from endpoints that the internal node
+ *     has contacted
  */
 public record SiteSpec(long natTimeoutMillis, boolean strict) {
     /**
-     * Returns whether the site's NAT is symmetric, which means that it uses a different port for each destination. About half of the strict NATs are symmetric.
+     * Returns whether the site's NAT is symmetric, which means that it uses a different port for
+     * each destination. About half of the strict NATs are symmetric.
      */
     public boolean symmetric() {
         return strict && natTimeoutMillis % 2 == 1;

@@ -14,10 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and verifies fast fake signatures for the simulator, and tracks which records were signed. Simulated nodes cannot forge signatures, because valid ones are only available through the key's {@link Signer}.
+ * Creates and verifies fast fake signatures for the simulator, and tracks which records were
+ * signed. Simulated nodes cannot forge signatures, because valid ones are only available through
+ * the key's {@link Signer}.
  */
 public final class FakeSigner implements Verifier {
-    private static final int SIGNATURE = 64;
+    private static final int SIGNATURE_SIZE = 64;
 
     private final Map<RecordKey, Map<String, Bytes>> bodies = new HashMap<>();
     private final Map<String, Set<RecordKey>> writers = new HashMap<>();
@@ -25,9 +27,7 @@ public final class FakeSigner implements Verifier {
     private final Set<RecordKey> dishonest = new HashSet<>();
     private @Nullable String equivocation;
 
-    /**
-     * Returns a signer whose key is derived from the given number.
-     */
+    /** Returns a signer whose key is derived from the given number. */
     public Signer signer(int number) {
         var bytes = new byte[32];
         for (int i = 0; i < bytes.length; i++) {
@@ -35,10 +35,10 @@ public final class FakeSigner implements Verifier {
         }
         bytes[0] = (byte) number;
         bytes[1] = (byte) (number >> 8);
-        return new Cheap(new RecordKey(Bytes.of(bytes)));
+        return new HashSigner(new RecordKey(Bytes.of(bytes)));
     }
 
-    private record Cheap(RecordKey key) implements Signer {
+    private record HashSigner(RecordKey key) implements Signer {
 
         @Override
         public Bytes sign(Bytes bytes) {
@@ -47,9 +47,10 @@ public final class FakeSigner implements Verifier {
     }
 
     /**
-     * Marks a key as hostile, so that conflicting records signed with it are no longer reported as a bug.
+     * Marks a key as hostile, so that conflicting records signed with it are no longer reported as
+     * a bug.
      */
-    public void isDishonest(RecordKey key) {
+    public void markDishonest(RecordKey key) {
         dishonest.add(key);
     }
 
@@ -58,16 +59,18 @@ public final class FakeSigner implements Verifier {
     }
 
     /**
-     * Clears the signing history of a key whose owner has lost its disk. The owner cannot avoid reusing versions until peers send its old records back.
+     * Clears the signing history of a key whose owner has lost its disk. The owner cannot avoid
+     * reusing versions until peers send its old records back.
      */
-    void forgets(RecordKey key) {
+    void clearHistory(RecordKey key) {
         bodies.remove(key);
     }
 
     /**
-     * Registers a signed record, and detects whether an honest writer has signed two different payloads with the same version.
+     * Registers a signed record, and detects whether an honest writer has signed two different
+     * payloads with the same version.
      */
-    public void note(SignedRecord record) {
+    public void register(SignedRecord record) {
         var header = record.header();
         boolean isNew = signed.add(record.hash());
         var slot = record.slot() + "@" + header.version();
@@ -80,7 +83,8 @@ public final class FakeSigner implements Verifier {
                         .putIfAbsent(slot, record.body());
         if (isNew && before != null && !before.equals(record.body()) && isHonest(header.writer())) {
             equivocation =
-                    ("version %s was signed with two different payloads by %.8s; the" + " second is the %s record of %s")
+                    ("version %s was signed with two different payloads by %.8s; the"
+                                    + " second is the %s record of %s")
                             .formatted(
                                     header.version(),
                                     header.writer(),
@@ -89,22 +93,22 @@ public final class FakeSigner implements Verifier {
         }
     }
 
-    /**
-     * Returns whether exactly this record was signed by its writer, and so is not a forgery.
-     */
+    /** Returns whether exactly this record was signed by its writer, and so is not a forgery. */
     public boolean isKnown(SignedRecord record) {
         return signed.contains(record.hash());
     }
 
     /**
-     * Returns the keys that have signed a record, which is identified by type, subject and version as in the reasons of a plan.
+     * Returns the keys that have signed a record, which is identified by type, subject and version
+     * as in the reasons of a plan.
      */
     public Set<RecordKey> writersOf(String record) {
         return writers.getOrDefault(record, Set.of());
     }
 
     /**
-     * Returns a description of two conflicting records signed by an honest writer, or null if no such conflict has occurred.
+     * Returns a description of two conflicting records signed by an honest writer, or null if no
+     * such conflict has occurred.
      */
     public @Nullable String equivocation() {
         return equivocation;
@@ -118,8 +122,8 @@ public final class FakeSigner implements Verifier {
     private static Bytes signature(RecordKey key, Bytes bytes) {
         long a = mix(0x9e3779b97f4a7c15L, key.bytes().toArray());
         long b = mix(a, bytes.toArray());
-        var signature = new byte[SIGNATURE];
-        for (int i = 0; i < SIGNATURE; i++) {
+        var signature = new byte[SIGNATURE_SIZE];
+        for (int i = 0; i < SIGNATURE_SIZE; i++) {
             signature[i] = (byte) ((i < 32 ? a + b : b) >>> (8 * (i % 8)));
         }
         return Bytes.of(signature);

@@ -22,47 +22,48 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Simulates a compromised node that uses its valid key to sign unauthorized or malicious records and send them to its peers.
+ * Simulates a compromised node that uses its valid key to sign unauthorized or malicious records
+ * and send them to its peers.
  */
 final class HostileNode {
     /**
      * The first sequence number for malicious records, far above any that an honest node reaches.
      */
-    private static final long SEQUENCE = 1_000_000;
+    private static final long FIRST_SEQUENCE = 1_000_000;
 
-    private static final int FLOOD = 60;
+    private static final int FLOOD_RECORDS = 60;
 
-    private final World world;
-    private long last = SEQUENCE;
+    private final SimWorld world;
+    private long lastSequence = FIRST_SEQUENCE;
 
-    HostileNode(World world) {
+    HostileNode(SimWorld world) {
         this.world = world;
     }
 
     void misuse(SimNode node, Misuse kind) {
         var process = node.process();
-        var fabric = node.fabric();
-        var plan = process == null ? null : process.held();
-        var own = process == null ? null : process.bound();
-        if (fabric == null || plan == null || own == null) {
+        var replica = node.replica();
+        var plan = process == null ? null : process.appliedPlan();
+        var ownAddress = process == null ? null : process.boundAddress();
+        if (replica == null || plan == null || ownAddress == null) {
             return;
         }
-        world.notary().isDishonest(node.signer().key());
-        var grant = fabric.view().grant(node.subject());
+        world.signatures().markDishonest(node.signer().key());
+        var grant = replica.view().grant(node.subject());
         if (grant == null) {
             return;
         }
         var victim = world.nodes().get((node.number() + 1) % world.nodes().size());
         var records = records(node, kind, grant.payload(), victim);
-        records.forEach(world.notary()::note);
+        records.forEach(world.signatures()::register);
         for (var peer : plan.peers().values()) {
             for (var record : records) {
                 var push = new GossipMessage.Push(List.of(record.bytes()));
-                var datagram = SignedDatagram.seal(node.signer(), push);
+                var datagram = SignedDatagram.sign(node.signer(), push);
                 world.forward(
                         node.number(),
                         new OverlayPacket(
-                                own,
+                                ownAddress,
                                 peer.address(),
                                 OverlayPacket.Kind.CONTROL,
                                 datagram.size() + 28,
@@ -79,7 +80,8 @@ final class HostileNode {
                         sign(node, node.subject(), version, endpoint("203.0.113.7")),
                         sign(node, node.subject(), version, endpoint("203.0.113.8")));
             }
-            case SELF_GRANT -> List.of(sign(node, node.subject(), version(), everywhere(grant)));
+            case SELF_GRANT ->
+                    List.of(sign(node, node.subject(), version(), withAllCommunities(grant)));
             case OWN_COMMUNITY -> {
                 var all = new TreeSet<Subject>();
                 world.nodes().forEach(each -> all.add(each.subject()));
@@ -106,7 +108,7 @@ final class HostileNode {
                     List.of(sign(node, node.subject(), version(), endpoint("10.244.1.1")));
             case FLOOD -> {
                 var flood = new ArrayList<SignedRecord>();
-                for (int i = 0; i < FLOOD; i++) {
+                for (int i = 0; i < FLOOD_RECORDS; i++) {
                     var subject = new Subject(SimAuthority.CLUSTER, "flood-" + i);
                     flood.add(sign(node, subject, new Scope.Fabric(), endpoint("203.0.113.7")));
                 }
@@ -116,7 +118,7 @@ final class HostileNode {
     }
 
     private Version version() {
-        return new Version(1, ++last);
+        return new Version(1, ++lastSequence);
     }
 
     /** Signs a record in any scope with the node's key and the next version. */
@@ -133,7 +135,7 @@ final class HostileNode {
         return new Endpoint(List.of(IpAddress.parse(address)), 500, "userspace", 1);
     }
 
-    private NodeGrant everywhere(NodeGrant grant) {
+    private NodeGrant withAllCommunities(NodeGrant grant) {
         var all = new TreeSet<String>();
         for (int i = 0; i < world.scenario().communities().size(); i++) {
             all.add("c" + i);

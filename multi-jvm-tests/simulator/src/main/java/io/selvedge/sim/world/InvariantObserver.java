@@ -12,79 +12,60 @@ import io.selvedge.replication.trust.View;
 import java.util.List;
 
 /**
- * Observes the events of a simulation, and throws {@link InvariantViolation} when an invariant is violated.
+ * Observes the events of a simulation, and throws {@link InvariantViolation} when an invariant is
+ * violated.
  */
 public interface InvariantObserver {
-    InvariantObserver NOBODY = new InvariantObserver() {};
+    InvariantObserver NONE = new InvariantObserver() {};
+
+    /** Called after a node has loaded its records from disk. */
+    default void onStoreOpened(SimNode node) {}
+
+    /** Called after a node's disk has been erased or corrupted. */
+    default void onDiskLost(SimNode node) {}
+
+    /** Called after the authority has processed the desired state. */
+    default void onAuthorityUpdated() {}
+
+    /** Called after a node has written records to its disk. */
+    default void onStored(SimNode node, List<SignedRecord> records) {}
+
+    /** Called before a node deletes records from its disk. */
+    default void beforeDelete(SimNode node, List<SignedRecord> records) {}
+
+    /** Called when a node has derived a new view from its records. */
+    default void onViewUpdated(SimNode node, View view) {}
+
+    /** Called when a node has computed a plan that differs from its previous plan. */
+    default void onPlanned(SimNode node, Plan plan) {}
 
     /**
-     * Called after a node has loaded its records from disk.
+     * Called after a node's drivers have reported that a plan is applied. A faulty driver may have
+     * reported this falsely.
      */
-    default void opened(SimNode node) {}
+    default void onPlanApplied(SimNode node, Plan plan) {}
 
-    /**
-     * Called after a node's disk has been erased or corrupted.
-     */
-    default void lostDisk(SimNode node) {}
+    /** Called after a node has reconciled its tunnel paths with the given plan. */
+    default void onPathsReconciled(SimNode node, Plan pathPlan) {}
 
-    /**
-     * Called after the authority has processed the desired state.
-     */
-    default void decided() {}
-
-    /**
-     * Called after a node has written records to its disk.
-     */
-    default void stored(SimNode node, List<SignedRecord> records) {}
-
-/**
-     * Called before a node deletes records from its disk.
-     */
-    default void forgetting(SimNode node, List<SignedRecord> records) {}
-
-/**
-     * Called when a node has derived a new view from its records.
-     */
-    default void believed(SimNode node, View view) {}
-
-/**
-     * Called when a node has computed a plan that differs from its previous plan.
-     */
-    default void planned(SimNode node, Plan plan) {}
-
-    /**
-     * Called after a node's drivers have reported that a plan is applied. A faulty driver may have reported this falsely.
-     */
-    default void reached(SimNode node, Plan plan) {}
-
-    /**
-     * Called after a node has reconciled its tunnel paths with the given plan.
-     */
-    default void looked(SimNode node, Plan kept) {}
-
-    /**
-     * Called after a node has reconciled its service rules with the given update.
-     */
-    default void served(SimNode node, NodeEffect.KeepServices told) {}
+    /** Called after a node has reconciled its service rules with the given update. */
+    default void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {}
 
     /**
      * Called with the data from which a node answers DNS queries after the given service update.
      */
-    default void named(SimNode node, NodeEffect.KeepServices told, ServiceFacts facts) {}
+    default void onDnsUpdated(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {}
 
     /**
      * Called after a node has processed a gossip datagram, with the resulting effects.
+     *
      * @param from the number of the sending node, or a negative value if the sender is unknown
      */
-    default void received(SimNode at, int from, List<FabricEffect> effects) {}
+    default void onReceived(SimNode at, int from, List<FabricEffect> effects) {}
 
-    /**
-     * Called before a node sends a gossip datagram.
-     */
-    default void sent(SimNode node, Bytes datagram) {}
+    /** Called before a node sends a gossip datagram. */
+    default void beforeSend(SimNode node, Bytes datagram) {}
 
-    /**
-     * Called after every simulated event.
-     */
-    default void happened() {}
+    /** Called after every simulated event. */
+    default void afterEvent() {}
 }

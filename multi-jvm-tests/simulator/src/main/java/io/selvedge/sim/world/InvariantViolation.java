@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-/**
- * Thrown when the simulator detects that an invariant is violated.
- */
+/** Thrown when the simulator detects that an invariant is violated. */
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -15,9 +13,7 @@ public final class InvariantViolation extends RuntimeException {
         this.invariant = invariant;
     }
 
-    /**
-     * Returns the name of the violated invariant.
-     */
+    /** Returns the name of the violated invariant. */
     public String invariant() {
         return invariant;
     }

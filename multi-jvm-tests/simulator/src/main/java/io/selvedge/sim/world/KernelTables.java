@@ -17,49 +17,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of the routes and filter rules in a simulated kernel, used to decide how packets are handled.
+ * A snapshot of the routes and filter rules in a simulated kernel, used to decide how packets are
+ * handled.
+ *
  * @param filtered whether Selvedge's packet filter is installed; without it every packet passes
- * @param guarded the prefixes that the filter protects and allows to leave the host only through tunnels
+ * @param protectedCidrs the prefixes that the filter protects and allows to leave the host only
+ *     through tunnels
  * @param unreachable the prefixes that are unreachable unless a tunnel leads to them
- * @param pathRules the address families that are routed by path routes: true for IPv6, false for IPv4
- * @param pathsAlone the prefixes for which the IKE daemon's own routes are bypassed
+ * @param pathRules the address families that are routed by path routes: true for IPv6, false for
+ *     IPv4
+ * @param pathOnlyCidrs the prefixes for which the IKE daemon's own routes are bypassed
  * @param probeRules whether probes of direct tunnels are routed into those tunnels
  * @param probeStops whether such probes are dropped when there is no direct tunnel
  * @param pods the CIDRs of the pod network; empty if there is no pod network
- * @param judged a mutable cache of the filter's verdicts
+ * @param verdictCache a mutable cache of the filter's verdicts
  */
 public record KernelTables(
         boolean filtered,
-        List<Cidr> guarded,
+        List<Cidr> protectedCidrs,
         List<Cidr> fabric,
         Set<FilterResource.Pair> pairs,
         List<Cidr> unreachable,
         List<IpAddress> addresses,
         List<IpResource.PathRoute> paths,
         Set<Boolean> pathRules,
-        List<Cidr> pathsAlone,
+        List<Cidr> pathOnlyCidrs,
         boolean probeRules,
         boolean probeStops,
         List<Cidr> pods,
-        Map<Ends, Boolean> judged) {
+        Map<Flow, Boolean> verdictCache) {
 
-    /**
-     * A source and destination address, used as the key for cached filter verdicts.
-     */
-    public record Ends(IpAddress source, IpAddress destination) {}
+    /** A source and destination address, used as the key for cached filter verdicts. */
+    public record Flow(IpAddress source, IpAddress destination) {}
 
-    static KernelTables of(Machine machine) {
-        var guarded = new ArrayList<Cidr>();
+    static KernelTables of(SimHost host) {
+        var protectedCidrs = new ArrayList<Cidr>();
         var fabric = new ArrayList<Cidr>();
         var pairs = new HashSet<FilterResource.Pair>();
         boolean filtered = false;
-        for (var resource : machine.filter().standing()) {
+        for (var resource : host.filter().installed()) {
             switch (resource) {
                 case FilterResource.Skeleton _ -> filtered = true;
                 case FilterResource.Pair pair -> pairs.add(pair);
-                case FilterResource.Cluster(var cidr) -> guarded.add(cidr);
+                case FilterResource.Cluster(var cidr) -> protectedCidrs.add(cidr);
                 case FilterResource.Fabric(var cidr) -> {
-                    guarded.add(cidr);
+                    protectedCidrs.add(cidr);
                     fabric.add(cidr);
                 }
                 case FilterResource.OwnPods _,
@@ -73,40 +75,40 @@ public record KernelTables(
         var unreachable = new ArrayList<Cidr>();
         var addresses = new ArrayList<IpAddress>();
         var pathRules = new HashSet<Boolean>();
-        var pathsAlone = new ArrayList<Cidr>();
+        var pathOnlyCidrs = new ArrayList<Cidr>();
         boolean probeRules = false;
         boolean probeStops = false;
-        for (var resource : machine.ip().standing()) {
+        for (var resource : host.ip().installed()) {
             switch (resource) {
                 case IpResource.Unreachable(var to) -> unreachable.add(to);
                 case IpResource.Address(var address, _) -> addresses.add(address);
                 case IpResource.RuleToTable rule -> pathRules.add(rule.v6());
                 case IpResource.RuleToMain(var to, var priority)
-                        when priority == HostConfig.PAST_DAEMON_PRIORITY ->
-                        pathsAlone.add(to);
+                        when priority == HostConfig.DAEMON_BYPASS_PRIORITY ->
+                        pathOnlyCidrs.add(to);
                 case IpResource.ProbeRule _ -> probeRules = true;
-                case IpResource.ProbeStop _ -> probeStops = true;
+                case IpResource.ProbeRejectRule _ -> probeStops = true;
                 default -> {}
             }
         }
         var paths = new ArrayList<IpResource.PathRoute>();
-        for (var resource : machine.paths().standing()) {
+        for (var resource : host.paths().installed()) {
             if (resource instanceof IpResource.PathRoute route) {
                 paths.add(route);
             }
         }
         var pods = new ArrayList<Cidr>();
-        machine.cni().standing().forEach(conflist -> pods.addAll(conflist.podCidrs()));
+        host.cni().installed().forEach(conflist -> pods.addAll(conflist.podCidrs()));
         return new KernelTables(
                 filtered,
-                guarded,
+                protectedCidrs,
                 fabric,
                 pairs,
                 unreachable,
                 addresses,
                 paths,
                 pathRules,
-                pathsAlone,
+                pathOnlyCidrs,
                 probeRules,
                 probeStops,
                 pods,
@@ -114,34 +116,36 @@ public record KernelTables(
     }
 
     /**
-     * Returns whether the packet filter accepts a packet, regardless of the interface on which it arrives.
+     * Returns whether the packet filter accepts a packet, regardless of the interface on which it
+     * arrives.
      */
-    boolean lets(OverlayPacket packet) {
+    boolean accepts(OverlayPacket packet) {
         if (!filtered) {
             return true;
         }
         if (packet.kind() != OverlayPacket.Kind.POD
-                && Machine.holds(fabric, packet.source())
-                && Machine.holds(fabric, packet.destination())) {
+                && SimHost.anyContains(fabric, packet.source())
+                && SimHost.anyContains(fabric, packet.destination())) {
             return true;
         }
-        var ends = new Ends(packet.source(), packet.destination());
-        return judged.computeIfAbsent(ends, this::judge);
+        var flow = new Flow(packet.source(), packet.destination());
+        return verdictCache.computeIfAbsent(flow, this::evaluate);
     }
 
-    private boolean judge(Ends ends) {
+    private boolean evaluate(Flow flow) {
         for (var pair : pairs) {
-            if (pair.source().contains(ends.source())
-                    && pair.destination().contains(ends.destination())) {
+            if (pair.source().contains(flow.source())
+                    && pair.destination().contains(flow.destination())) {
                 return true;
             }
         }
-        return !Machine.holds(guarded, ends.source())
-                && !Machine.holds(guarded, ends.destination());
+        return !SimHost.anyContains(protectedCidrs, flow.source())
+                && !SimHost.anyContains(protectedCidrs, flow.destination());
     }
 
     /**
-     * Returns the path route with the longest prefix that matches an address, or null if none matches.
+     * Returns the path route with the longest prefix that matches an address, or null if none
+     * matches.
      */
     IpResource.@Nullable PathRoute path(IpAddress to) {
         IpResource.PathRoute longest = null;
@@ -155,6 +159,6 @@ public record KernelTables(
     }
 
     boolean isLocal(IpAddress address) {
-        return addresses.contains(address) || Machine.holds(pods, address);
+        return addresses.contains(address) || SimHost.anyContains(pods, address);
     }
 }

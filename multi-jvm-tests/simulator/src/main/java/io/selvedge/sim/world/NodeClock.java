@@ -2,23 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.sim.net.Timeline;
+import io.selvedge.sim.net.VirtualTimeScheduler;
 import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * The clocks of a simulated host: a wall clock that can jump and drift, and a monotonic clock that can only drift.
+ * The clocks of a simulated host: a wall clock that can jump and drift, and a monotonic clock that
+ * can only drift.
  */
 public final class NodeClock implements InstantSource {
-    private static final long BEGINNING = 1_767_225_600_000L;
+    private static final long START_EPOCH_MILLIS = 1_767_225_600_000L;
 
-    private final Timeline timeline;
+    private final VirtualTimeScheduler timeline;
     private long base;
-    private long read;
+    private long driftSetAt;
     private long offset;
     private int perMille;
 
-    NodeClock(Timeline timeline) {
+    NodeClock(VirtualTimeScheduler timeline) {
         this.timeline = timeline;
     }
 
@@ -26,29 +27,27 @@ public final class NodeClock implements InstantSource {
         offset += millis;
     }
 
-    void drift(int wanted) {
-        base = steadyMillis();
-        read = timeline.now();
-        perMille = wanted;
+    void drift(int newPerMille) {
+        base = monotonicMillis();
+        driftSetAt = timeline.now();
+        perMille = newPerMille;
     }
 
     /**
      * Returns the monotonic time in milliseconds, which is not affected by jumps of the wall clock.
      */
-    public long steadyMillis() {
-        long passed = timeline.now() - read;
-        return base + passed + passed * perMille / 1_000;
+    public long monotonicMillis() {
+        long elapsed = timeline.now() - driftSetAt;
+        return base + elapsed + elapsed * perMille / 1_000;
     }
 
-    /**
-     * Returns the monotonic time as an instant, which the node uses to measure elapsed time.
-     */
-    Instant steady() {
-        return Instant.ofEpochMilli(steadyMillis());
+    /** Returns the monotonic time as an instant, which the node uses to measure elapsed time. */
+    Instant monotonic() {
+        return Instant.ofEpochMilli(monotonicMillis());
     }
 
     @Override
     public Instant instant() {
-        return Instant.ofEpochMilli(BEGINNING + offset + steadyMillis());
+        return Instant.ofEpochMilli(START_EPOCH_MILLIS + offset + monotonicMillis());
     }
 }

@@ -15,10 +15,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The persistent storage of a simulated node, which runs the production file formats on in-memory disks.
+ * The persistent storage of a simulated node, which runs the production file formats on in-memory
+ * disks.
  */
 final class NodeStore {
-    private static final String SEQUENCE = "sequence";
+    private static final String SEQUENCE_FILE = "sequence";
 
     private MemoryDisk disk = new MemoryDisk();
     private MemoryDisk sequenceDisk = new MemoryDisk();
@@ -26,27 +27,27 @@ final class NodeStore {
     private @Nullable SequenceFile versions;
 
     /**
-     * Makes the disk full after the given number of additional bytes. {@link Long#MAX_VALUE} removes the limit.
+     * Makes the disk full after the given number of additional bytes. {@link Long#MAX_VALUE}
+     * removes the limit.
      */
-    void holdAtMost(long more) {
-        boolean full = more != Long.MAX_VALUE;
-        disk.holdAtMost(full ? disk.size() + more : more);
-        sequenceDisk.holdAtMost(full ? sequenceDisk.size() + more : more);
+    void limitFreeSpace(long freeBytes) {
+        boolean limited = freeBytes != Long.MAX_VALUE;
+        disk.setCapacity(limited ? disk.size() + freeBytes : freeBytes);
+        sequenceDisk.setCapacity(limited ? sequenceDisk.size() + freeBytes : freeBytes);
     }
 
-    /**
-     * Schedules a crash of the node agent after the given number of disk operations.
-     */
-    void endAfter(int operations) {
+    /** Schedules a crash of the node agent after the given number of disk operations. */
+    void crashAfter(int operations) {
         disk.cutPowerAfter(operations);
     }
 
-    void endNoMore() {
-        disk.keepPower();
+    void cancelCrash() {
+        disk.cancelPowerCut();
     }
 
     /**
-     * Closes the store after the node agent has crashed. If the host lost power, data that was not synced may be lost.
+     * Closes the store after the node agent has crashed. If the host lost power, data that was not
+     * synced may be lost.
      */
     void close(boolean powerLost, RandomGenerator random) {
         file = null;
@@ -60,31 +61,25 @@ final class NodeStore {
         }
     }
 
-    /**
-     * Erases all stored records. The node agent must not be running.
-     */
+    /** Erases all stored records. The node agent must not be running. */
     void loseRecords() {
         disk = new MemoryDisk();
     }
 
-    /**
-     * Erases the reserved version numbers. The node agent must not be running.
-     */
+    /** Erases the reserved version numbers. The node agent must not be running. */
     void loseReservations() {
         sequenceDisk = new MemoryDisk();
     }
 
-    /**
-     * Flips random bits in the record files.
-     */
-    void rot(int bits, RandomGenerator random) throws IOException {
+    /** Flips random bits in the record files. */
+    void corrupt(int bits, RandomGenerator random) throws IOException {
         for (int i = 0; i < bits; i++) {
             var names = List.copyOf(disk.list());
             if (!names.isEmpty()) {
                 var name = names.get(random.nextInt(names.size()));
                 long size = 8L * disk.read(name).length;
                 if (size > 0) {
-                    disk.flip(name, random.nextLong(size));
+                    disk.flipBit(name, random.nextLong(size));
                 }
             }
         }
@@ -97,11 +92,11 @@ final class NodeStore {
         }
         var opened = RecordFile.open(disk, random, verifier);
         file = opened;
-        versions = SequenceFile.open(sequenceDisk, SEQUENCE);
-        var held = new RecordSet(opened);
-        opened.load().records().forEach(held::merge);
-        held.settle();
-        return held;
+        versions = SequenceFile.open(sequenceDisk, SEQUENCE_FILE);
+        var loaded = new RecordSet(opened);
+        opened.load().records().forEach(loaded::merge);
+        loaded.evictBodies();
+        return loaded;
     }
 
     Version reserved() throws IOException {

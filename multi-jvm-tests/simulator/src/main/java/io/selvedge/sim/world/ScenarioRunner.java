@@ -3,139 +3,140 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.sim.host.InjectedFaults;
-import io.selvedge.sim.ike.IkeDaemon;
+import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.scenario.ScenarioEvent;
-import io.selvedge.sim.scenario.ScenarioEvent.ClockDrifts;
-import io.selvedge.sim.scenario.ScenarioEvent.ClockJumps;
-import io.selvedge.sim.scenario.ScenarioEvent.Crash;
-import io.selvedge.sim.scenario.ScenarioEvent.Cut;
-import io.selvedge.sim.scenario.ScenarioEvent.DaemonRestarts;
-import io.selvedge.sim.scenario.ScenarioEvent.DiskFills;
-import io.selvedge.sim.scenario.ScenarioEvent.DiskFrees;
-import io.selvedge.sim.scenario.ScenarioEvent.DiskRots;
-import io.selvedge.sim.scenario.ScenarioEvent.DriverFaults;
-import io.selvedge.sim.scenario.ScenarioEvent.DriverHangs;
-import io.selvedge.sim.scenario.ScenarioEvent.Isolate;
-import io.selvedge.sim.scenario.ScenarioEvent.Joins;
-import io.selvedge.sim.scenario.ScenarioEvent.JournalFails;
-import io.selvedge.sim.scenario.ScenarioEvent.Leaves;
-import io.selvedge.sim.scenario.ScenarioEvent.LosesDisk;
-import io.selvedge.sim.scenario.ScenarioEvent.Mend;
-import io.selvedge.sim.scenario.ScenarioEvent.Misuses;
-import io.selvedge.sim.scenario.ScenarioEvent.Moves;
-import io.selvedge.sim.scenario.ScenarioEvent.NatForgets;
-import io.selvedge.sim.scenario.ScenarioEvent.PodsOfAll;
-import io.selvedge.sim.scenario.ScenarioEvent.PodsOfNode;
-import io.selvedge.sim.scenario.ScenarioEvent.Rejoin;
-import io.selvedge.sim.scenario.ScenarioEvent.Removed;
-import io.selvedge.sim.scenario.ScenarioEvent.Start;
+import io.selvedge.sim.scenario.ScenarioEvent.AddressChanged;
+import io.selvedge.sim.scenario.ScenarioEvent.ClockDrifted;
+import io.selvedge.sim.scenario.ScenarioEvent.ClockJumped;
+import io.selvedge.sim.scenario.ScenarioEvent.CommunityJoined;
+import io.selvedge.sim.scenario.ScenarioEvent.CommunityLeft;
+import io.selvedge.sim.scenario.ScenarioEvent.DaemonRestarted;
+import io.selvedge.sim.scenario.ScenarioEvent.DiskCorrupted;
+import io.selvedge.sim.scenario.ScenarioEvent.DiskFilled;
+import io.selvedge.sim.scenario.ScenarioEvent.DiskFreed;
+import io.selvedge.sim.scenario.ScenarioEvent.DiskLost;
+import io.selvedge.sim.scenario.ScenarioEvent.DriverFaulted;
+import io.selvedge.sim.scenario.ScenarioEvent.DriverHung;
+import io.selvedge.sim.scenario.ScenarioEvent.FabricCidrsChanged;
+import io.selvedge.sim.scenario.ScenarioEvent.JournalFailed;
+import io.selvedge.sim.scenario.ScenarioEvent.KeyMisused;
+import io.selvedge.sim.scenario.ScenarioEvent.LinkCut;
+import io.selvedge.sim.scenario.ScenarioEvent.LinkRestored;
+import io.selvedge.sim.scenario.ScenarioEvent.NatReset;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeCidrsChanged;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeCrashed;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeIsolated;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeReconnected;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeRemoved;
+import io.selvedge.sim.scenario.ScenarioEvent.NodeStarted;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/**
- * Applies the events of a scenario to a simulated fabric.
- */
+/** Applies the events of a scenario to a simulated fabric. */
 public final class ScenarioRunner {
-    private final World world;
-    private final HostileNode misuser;
+    private final SimWorld world;
+    private final HostileNode hostileNode;
 
-    public ScenarioRunner(World world) {
+    public ScenarioRunner(SimWorld world) {
         this.world = world;
-        this.misuser = new HostileNode(world);
+        this.hostileNode = new HostileNode(world);
     }
 
-    /**
-     * Schedules the start of every node and all scenario events in virtual time.
-     */
-    public void begin() {
+    /** Schedules the start of every node and all scenario events in virtual time. */
+    public void schedule() {
         var timeline = world.timeline();
         var members = world.scenario().members();
         for (int node = 0; node < members.size(); node++) {
-            var begins = world.nodes().get(node);
-            timeline.at(members.get(node).startMillis(), begins::start);
+            var starting = world.nodes().get(node);
+            timeline.at(members.get(node).startMillis(), starting::start);
         }
-        for (var act : world.scenario().acts()) {
-            timeline.at(act.at(), () -> perform(act));
+        for (var event : world.scenario().events()) {
+            timeline.at(event.at(), () -> perform(event));
         }
     }
 
     /**
-     * Stops all faults: restores all links, clears driver and disk faults, and starts the stopped nodes.
+     * Stops all faults: restores all links, clears driver and disk faults, and starts the stopped
+     * nodes.
+     *
      * @param loss the packet loss rate that remains on all links, from 0 to 1
      */
-    public void heal(double loss) {
+    public void stopFaults(double loss) {
         world.trace(0, () -> "all faults stopped");
-        world.underlay().mendAll();
-        world.links(world.scenario().links().onlyLosing(loss));
+        world.underlay().restoreAll();
+        world.links(world.scenario().links().withOnlyLoss(loss));
         for (var node : world.nodes()) {
-            node.machine().mend();
-            node.store().holdAtMost(Long.MAX_VALUE);
-            node.endNoMore();
+            node.host().clearFaults();
+            node.store().limitFreeSpace(Long.MAX_VALUE);
+            node.cancelCrash();
             node.start();
         }
-        world.cloud().failNext(0);
+        world.simAuthority().failNext(0);
         world.intentChanged();
     }
 
-    private void perform(ScenarioEvent act) {
-        world.trace(0, () -> "EVENT " + act);
-        switch (act) {
-            case Cut(_, var from, var to, var both) -> cut(from, to, both);
-            case Mend(_, var from, var to, var both) -> mend(from, to, both);
-            case Isolate(_, var node) -> others(node, other -> cut(node, other, true));
-            case Rejoin(_, var node) -> others(node, other -> mend(node, other, true));
-            case Crash(_, var node, var steps, var reboot) ->
+    private void perform(ScenarioEvent event) {
+        world.trace(0, () -> "EVENT " + event);
+        switch (event) {
+            case LinkCut(_, var from, var to, var both) -> cut(from, to, both);
+            case LinkRestored(_, var from, var to, var both) -> restore(from, to, both);
+            case NodeIsolated(_, var node) ->
+                    forEachRemoteNode(node, other -> cut(node, other, true));
+            case NodeReconnected(_, var node) ->
+                    forEachRemoteNode(node, other -> restore(node, other, true));
+            case NodeCrashed(_, var node, var steps, var reboot) ->
                     world.nodes().get(node).crashAfter(steps, reboot);
-            case Start(_, var node) -> world.nodes().get(node).start();
-            case ClockJumps(_, var node, var millis) ->
+            case NodeStarted(_, var node) -> world.nodes().get(node).start();
+            case ClockJumped(_, var node, var millis) ->
                     world.nodes().get(node).clock().jump(millis);
-            case ClockDrifts(_, var node, var perMille) ->
+            case ClockDrifted(_, var node, var perMille) ->
                     world.nodes().get(node).clock().drift(perMille);
-            case NatForgets(_, var site) -> world.underlay().natForgets(site);
-            case Moves(_, var node) -> world.underlay().move(node);
-            case Joins(_, var community, var node) -> {
-                world.cloud().join(community, node);
+            case NatReset(_, var site) -> world.underlay().clearNatMappings(site);
+            case AddressChanged(_, var node) -> world.underlay().changeAddress(node);
+            case CommunityJoined(_, var community, var node) -> {
+                world.simAuthority().join(community, node);
                 world.intentChanged();
             }
-            case Leaves(_, var community, var node) -> {
-                world.cloud().leave(community, node);
+            case CommunityLeft(_, var community, var node) -> {
+                world.simAuthority().leave(community, node);
                 world.intentChanged();
             }
-            case PodsOfAll(_, var more) -> {
-                world.cloud().podsOfAll(more);
+            case FabricCidrsChanged(_, var added) -> {
+                world.simAuthority().setExtraFabricCidr(added);
                 world.intentChanged();
             }
-            case PodsOfNode(_, var node, var more) -> {
-                world.cloud().podsOf(node, more);
+            case NodeCidrsChanged(_, var node, var added) -> {
+                world.simAuthority().setExtraNodeCidr(node, added);
                 world.intentChanged();
             }
-            case ScenarioEvent.PodStarts(_, var node, var service) ->
+            case ScenarioEvent.PodStarted(_, var node, var service) ->
                     world.workloads().start(node, service);
-            case ScenarioEvent.PodEnds(_, var node, var service) ->
-                    world.workloads().end(node, service);
-            case Removed(_, var node) -> {
-                world.cloud().remove(node);
+            case ScenarioEvent.PodStopped(_, var node, var service) ->
+                    world.workloads().stop(node, service);
+            case NodeRemoved(_, var node) -> {
+                world.simAuthority().remove(node);
                 world.intentChanged();
             }
-            case DriverFaults faults -> spoil(faults);
-            case DriverHangs(_, var node, var millis) -> {
+            case DriverFaulted faults -> injectDriverFault(faults);
+            case DriverHung(_, var node, var millis) -> {
                 var process = world.nodes().get(node).process();
                 if (process != null) {
                     process.hang(millis);
                 }
             }
-            case DiskFills(_, var node, var bytes) ->
-                    world.nodes().get(node).store().holdAtMost(bytes);
-            case DiskFrees(_, var node) ->
-                    world.nodes().get(node).store().holdAtMost(Long.MAX_VALUE);
-            case LosesDisk(_, var node) -> world.nodes().get(node).loseDisk();
-            case DiskRots(_, var node, var bits) -> world.nodes().get(node).rot(bits);
-            case JournalFails(_, var times) -> world.cloud().failNext(times);
-            case DaemonRestarts(_, var node, var direct) ->
-                    befall(node, direct, IkeDaemon::restart);
-            case ScenarioEvent.Rekeys(_, var node, var direct) ->
-                    befall(node, direct, IkeDaemon::rekeyAll);
-            case Misuses(_, var node, var kind) -> misuser.misuse(world.nodes().get(node), kind);
+            case DiskFilled(_, var node, var bytes) ->
+                    world.nodes().get(node).store().limitFreeSpace(bytes);
+            case DiskFreed(_, var node) ->
+                    world.nodes().get(node).store().limitFreeSpace(Long.MAX_VALUE);
+            case DiskLost(_, var node) -> world.nodes().get(node).loseDisk();
+            case DiskCorrupted(_, var node, var bits) -> world.nodes().get(node).corruptDisk(bits);
+            case JournalFailed(_, var times) -> world.simAuthority().failNext(times);
+            case DaemonRestarted(_, var node, var direct) ->
+                    withDaemon(node, direct, SimIkeDaemon::restart);
+            case ScenarioEvent.ChildSasRekeyed(_, var node, var direct) ->
+                    withDaemon(node, direct, SimIkeDaemon::rekeyAll);
+            case KeyMisused(_, var node, var kind) ->
+                    hostileNode.misuse(world.nodes().get(node), kind);
         }
     }
 
@@ -146,45 +147,45 @@ public final class ScenarioRunner {
         }
     }
 
-    private void mend(int from, int to, boolean both) {
-        world.underlay().mend(from, to);
+    private void restore(int from, int to, boolean both) {
+        world.underlay().restore(from, to);
         if (both) {
-            world.underlay().mend(to, from);
+            world.underlay().restore(to, from);
         }
     }
 
-    private void others(int node, IntConsumer what) {
+    private void forEachRemoteNode(int node, IntConsumer action) {
         var underlay = world.underlay();
         for (int other = 0; other < world.nodes().size(); other++) {
             if (underlay.siteOf(other) != underlay.siteOf(node)) {
-                what.accept(other);
+                action.accept(other);
             }
         }
     }
 
-    private void spoil(DriverFaults wrong) {
-        var machine = world.nodes().get(wrong.node()).machine();
+    private void injectDriverFault(DriverFaulted event) {
+        var host = world.nodes().get(event.node()).host();
         InjectedFaults faults =
-                switch (wrong.part()) {
-                    case IP -> machine.ip().faults();
-                    case FILTER -> machine.filter().faults();
-                    case CNI -> machine.cni().faults();
-                    case PATHS -> machine.paths().faults();
-                    case RELAY -> machine.relayFaults();
-                    case DIRECT -> machine.directFaults();
+                switch (event.driver()) {
+                    case IP -> host.ip().faults();
+                    case FILTER -> host.filter().faults();
+                    case CNI -> host.cni().faults();
+                    case PATHS -> host.paths().faults();
+                    case RELAY -> host.relayFaults();
+                    case DIRECT -> host.directFaults();
                 };
-        switch (wrong.wrong()) {
-            case FAILS -> faults.failNext(wrong.times());
-            case LIES -> faults.lieNext(wrong.times());
-            case IS_BLIND -> faults.blindNext(wrong.times());
+        switch (event.fault()) {
+            case FAILS -> faults.failNext(event.times());
+            case LIES -> faults.fakeSuccessNext(event.times());
+            case IS_BLIND -> faults.failQueriesNext(event.times());
         }
     }
 
-    private void befall(int node, boolean direct, Consumer<IkeDaemon> what) {
-        var machine = world.nodes().get(node).machine();
-        var daemon = direct ? machine.direct() : machine.relay();
-        if (daemon != null && machine.isOn()) {
-            what.accept(daemon);
+    private void withDaemon(int node, boolean direct, Consumer<SimIkeDaemon> action) {
+        var host = world.nodes().get(node).host();
+        var daemon = direct ? host.direct() : host.relay();
+        if (daemon != null && host.isOn()) {
+            action.accept(daemon);
         }
     }
 }

@@ -6,7 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.Enrolment;
+import io.selvedge.authority.Enrollment;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
@@ -16,7 +16,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.model.Slot;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.sim.net.Underlay;
+import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.scenario.Scenario;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,33 +31,38 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The desired state of a simulated fabric, and the authority that turns it into signed records. The authority's journal survives a crash of the node on which it runs.
+ * The desired state of a simulated fabric, and the authority that turns it into signed records. The
+ * authority's journal survives a crash of the node on which it runs.
  */
 public final class SimAuthority {
     static final String CLUSTER = "sim";
 
     private final MemoryAuthority authority;
     private final MemoryEntities entities;
-    private final IntentReconciler feed;
-    private final List<SignedRecord> decided = new ArrayList<>();
+    private final IntentReconciler reconciler;
+    private final List<SignedRecord> history = new ArrayList<>();
     private final TreeMap<Slot, SignedRecord> published = new TreeMap<>();
-    private final FakeSigner notary;
-    private final SimTrustRoot trusted;
+    private final FakeSigner signatures;
+    private final SimTrustRoot trustRoot;
     private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
     private final TreeMap<String, NodeKeys> keys = new TreeMap<>();
     private final List<SortedSet<Integer>> communities = new ArrayList<>();
     private final SortedMap<String, List<IpAddress>> connectors;
     private FabricIntent fabric;
     private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
-    private int read;
+    private int eventsRead;
 
-    SimAuthority(Scenario scenario, Underlay underlay, FakeSigner notary, SimTrustRoot trusted) {
-        this.notary = notary;
-        this.trusted = trusted;
+    SimAuthority(
+            Scenario scenario,
+            SimUnderlay underlay,
+            FakeSigner signatures,
+            SimTrustRoot trustRoot) {
+        this.signatures = signatures;
+        this.trustRoot = trustRoot;
         var random = new SplittableRandom(scenario.seed());
-        this.authority = new MemoryAuthority(CLUSTER, trusted.authority(), random);
+        this.authority = new MemoryAuthority(CLUSTER, trustRoot.authority(), random);
         this.entities = new MemoryEntities(authority);
-        this.feed = new IntentReconciler(entities, CLUSTER, random);
+        this.reconciler = new IntentReconciler(entities, CLUSTER, random);
         scenario.communities().forEach(each -> communities.add(new TreeSet<>(each)));
         for (int node = 0; node < scenario.members().size(); node++) {
             add(node, scenario, underlay);
@@ -73,7 +78,7 @@ public final class SimAuthority {
         return new FabricIntent(CLUSTER, cidrs(pods), cidrs("10.96.0.0/16"), connectors);
     }
 
-    private void add(int node, Scenario scenario, Underlay underlay) {
+    private void add(int node, Scenario scenario, SimUnderlay underlay) {
         var member = scenario.members().get(node);
         var roles =
                 scenario.isConnector(node)
@@ -91,25 +96,24 @@ public final class SimAuthority {
                         "",
                         "",
                         cidrs("10.244." + node + ".0/24"),
-                        member.annotated()
+                        member.hasPublicAddress()
                                 ? List.<IpAddress>of(underlay.addressOf(node))
                                 : List.of()));
-        keys.put(name(node), new NodeKeys(notary.signer(node).key(), SimNode.ikeKey(node)));
+        keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
+    }
+
+    /** Adds a second pod CIDR to the fabric, or removes it again. */
+    void setExtraFabricCidr(boolean added) {
+        fabric = added ? fabric("10.244.0.0/16", "10.247.0.0/16") : fabric("10.244.0.0/16");
     }
 
     /**
-     * Adds a second pod CIDR to the fabric, or removes it again.
+     * Adds a second pod CIDR to a node, or removes it again. Does nothing if the node has been
+     * removed.
      */
-    void podsOfAll(boolean more) {
-        fabric = more ? fabric("10.244.0.0/16", "10.247.0.0/16") : fabric("10.244.0.0/16");
-    }
-
-    /**
-     * Adds a second pod CIDR to a node, or removes it again. Does nothing if the node has been removed.
-     */
-    void podsOf(int node, boolean more) {
+    void setExtraNodeCidr(int node, boolean added) {
         var first = "10.244." + node + ".0/24";
-        var pods = more ? cidrs(first, "10.244." + (100 + node) + ".0/24") : cidrs(first);
+        var pods = added ? cidrs(first, "10.244." + (100 + node) + ".0/24") : cidrs(first);
         nodes.computeIfPresent(
                 name(node),
                 (_, now) ->
@@ -141,66 +145,60 @@ public final class SimAuthority {
         communities.forEach(each -> each.remove(node));
     }
 
-    /**
-     * Sets the desired services and returns whether they have changed.
-     */
-    boolean want(SortedMap<String, Intent.ServiceIntent> wanted) {
-        boolean news = !wanted.equals(services);
-        services = wanted;
-        return news;
+    /** Sets the desired services and returns whether they have changed. */
+    boolean setServices(SortedMap<String, Intent.ServiceIntent> desired) {
+        boolean changed = !desired.equals(services);
+        services = desired;
+        return changed;
     }
 
-    /**
-     * Returns whether a node is still part of the desired state.
-     */
-    public boolean wants(int node) {
+    /** Returns whether a node is still part of the desired state. */
+    public boolean isDesired(int node) {
         return nodes.containsKey(name(node));
     }
 
-    /**
-     * Returns whether two edges share a Community, so that their pods should reach each other.
-     */
-    public boolean share(int a, int b) {
+    /** Returns whether two edges share a Community, so that their pods should reach each other. */
+    public boolean shareCommunity(int a, int b) {
         return communities.stream().anyMatch(each -> each.contains(a) && each.contains(b));
     }
 
     /**
-     * Passes the desired state to the authority and returns the records that it has signed since the previous call.
+     * Passes the desired state to the authority and returns the records that it has signed since
+     * the previous call.
      */
-    List<SignedRecord> decide() {
-        var wanted = new TreeMap<String, CommunityIntent>();
+    List<SignedRecord> reconcile() {
+        var desired = new TreeMap<String, CommunityIntent>();
         for (int i = 0; i < communities.size(); i++) {
             var members = new TreeSet<String>();
             communities.get(i).stream()
-                    .filter(this::wants)
+                    .filter(this::isDesired)
                     .forEach(node -> members.add(CLUSTER + "." + name(node)));
-            wanted.put("c" + i, new CommunityIntent("c" + i, members));
+            desired.put("c" + i, new CommunityIntent("c" + i, members));
         }
         try {
-            feed.fulfil(
-                    new IntentReconciler.Wish(
-                            new Intent(fabric, nodes, wanted, services), keys, new TreeSet<>()));
-        } catch (IntentReconciler.Unanswered told) {
+            reconciler.reconcile(
+                    new IntentReconciler.DesiredState(
+                            new Intent(fabric, nodes, desired, services), keys, new TreeSet<>()));
+        } catch (IntentReconciler.NoReplyException journalFailure) {
             // Records that were signed before the journal failed are still published.
-        } catch (InterruptedException never) {
-            throw new IllegalStateException("unexpected interrupt: in-memory entities never block", never);
+        } catch (InterruptedException unexpected) {
+            throw new IllegalStateException(
+                    "unexpected interrupt: in-memory entities never block", unexpected);
         }
-        var fresh =
-                authority.since(read).stream()
+        var newRecords =
+                authority.since(eventsRead).stream()
                         .flatMap(event -> authority.published(event).stream())
                         .toList();
-        read = authority.decided();
-        fresh.forEach(record -> {
-            notary.note(record);
-            decided.add(record);
+        eventsRead = authority.eventCount();
+        newRecords.forEach(record -> {
+            signatures.register(record);
+            history.add(record);
             published.put(record.slot(), record);
         });
-        return fresh;
+        return newRecords;
     }
 
-    /**
-     * Makes the next {@code times} writes to the authority's journal fail.
-     */
+    /** Makes the next {@code times} writes to the authority's journal fail. */
     void failNext(int times) {
         entities.failNext(times);
     }
@@ -209,17 +207,15 @@ public final class SimAuthority {
         return List.copyOf(published.values());
     }
 
-    /**
-     * Returns every record that the authority has published, oldest first.
-     */
-    public List<SignedRecord> decided() {
-        return Collections.unmodifiableList(decided);
+    /** Returns every record that the authority has published, oldest first. */
+    public List<SignedRecord> history() {
+        return Collections.unmodifiableList(history);
     }
 
-    List<SignedRecord> enrolment(int node) {
-        var records = new ArrayList<>(Enrolment.recordsFor(name(node), published.values()));
-        if (!records.contains(trusted.bundle())) {
-            records.add(trusted.bundle());
+    List<SignedRecord> enrollment(int node) {
+        var records = new ArrayList<>(Enrollment.recordsFor(name(node), published.values()));
+        if (!records.contains(trustRoot.bundle())) {
+            records.add(trustRoot.bundle());
         }
         return records;
     }

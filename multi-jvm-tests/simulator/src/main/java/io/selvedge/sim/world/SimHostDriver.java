@@ -14,9 +14,9 @@ import io.selvedge.node.status.Faults;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.Heartbeats;
 import io.selvedge.node.status.OperationLedger;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
-import io.selvedge.sim.ike.IkeBackend;
+import io.selvedge.sim.ike.SimIpsecBackend;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,60 +25,61 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs the production reconciler and path controller on a simulated host, in place of the actors that normally run them.
+ * Runs the production reconciler and path controller on a simulated host, in place of the actors
+ * that normally run them.
  */
 final class SimHostDriver {
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long TICK_MILLIS = 1_000;
 
     private final SimNode node;
     private final Consumer<NodeInput> core;
     private final OperationLedger ledger = new OperationLedger();
     private final Reconciler reconciler;
     private final PathController paths;
-    private final SimIkeProber knocker;
+    private final SimIkeProber ikeProber;
     private final SimTraversal traversal;
     private long hangsUntil;
-    private long said;
+    private long tracedOperations;
     private boolean pathsDue;
 
     SimHostDriver(SimNode node, Consumer<NodeInput> core) {
         this.node = node;
         this.core = core;
-        var machine = node.machine();
+        var host = node.host();
         var key = SimNode.ikeKey(node.number());
-        var relay = new IkeBackend(machine.relay(), key, machine.relayFaults());
-        var directDaemon = machine.direct();
+        var relay = new SimIpsecBackend(host.relay(), key, host.relayFaults());
+        var directDaemon = host.direct();
         var direct =
                 directDaemon == null
                         ? null
-                        : new IkeBackend(directDaemon, key, machine.directFaults());
-        var parts = new ArrayList<ReconcileStage<?>>();
-        parts.add(ReconcileStage.closing("routes", machine.ip(), Plan::ip));
-        parts.add(ReconcileStage.closing("filter", machine.filter(), Plan::filter));
-        parts.add(ReconcileStage.opening("cni", machine.cni(), Plan::cni));
-        parts.add(ReconcileStage.opening("ipsec", relay, Plan::relay));
+                        : new SimIpsecBackend(directDaemon, key, host.directFaults());
+        var stages = new ArrayList<ReconcileStage<?>>();
+        stages.add(ReconcileStage.protective("routes", host.ip(), Plan::ip));
+        stages.add(ReconcileStage.protective("filter", host.filter(), Plan::filter));
+        stages.add(ReconcileStage.dependent("cni", host.cni(), Plan::cni));
+        stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
         if (direct != null) {
-            parts.add(ReconcileStage.opening("ipsec-direct", direct, Plan::direct));
+            stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
         }
-        var alertness = new ProbeRate(node.clock()::steadyMillis, () -> false);
+        var pathProbeRate = new ProbeRate(node.clock()::monotonicMillis, () -> false);
         reconciler =
                 new Reconciler(
-                        parts,
+                        stages,
                         ledger,
                         new Faults(),
-                        new Heartbeats(node.clock()::steadyMillis),
+                        new Heartbeats(node.clock()::monotonicMillis),
                         node.clock());
-        var comparing = new ProbeRate(node.clock()::steadyMillis, () -> false);
-        knocker = new SimIkeProber(node);
+        var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis, () -> false);
+        ikeProber = new SimIkeProber(node);
         traversal = new SimTraversal(node);
         paths =
                 new PathController(
-                        new PathController.Parts(
+                        new PathController.Dependencies(
                                 relay,
                                 direct,
-                                machine.paths(),
+                                host.paths(),
                                 ledger,
-                                new FlightRecorder(node.clock()::steadyMillis),
+                                new FlightRecorder(node.clock()::monotonicMillis),
                                 core,
                                 (source, tos, listener) ->
                                         new SimProber(
@@ -86,7 +87,7 @@ final class SimHostDriver {
                                                 source,
                                                 tos != 0,
                                                 listener,
-                                                alertness,
+                                                pathProbeRate,
                                                 SimProber.PATH_MILLIS),
                                 (source, _, listener) ->
                                         new SimProber(
@@ -94,24 +95,22 @@ final class SimHostDriver {
                                                 source,
                                                 false,
                                                 listener,
-                                                comparing,
+                                                connectorProbeRate,
                                                 SimProber.CONNECTOR_MILLIS),
-                                knocker::telling,
-                                traversal::telling,
+                                ikeProber::withListener,
+                                traversal::withListener,
                                 node.clock()),
-                        node.clock()::steadyMillis,
-                        this::answered);
-        relay.onChange(this::pathsSoon);
-        relay.onReturn(this::doubt);
+                        node.clock()::monotonicMillis,
+                        this::runPathTask);
+        relay.onChange(this::schedulePathReconcile);
+        relay.onReconnect(this::suspectDrift);
         if (direct != null) {
-            direct.onChange(this::pathsSoon);
-            direct.onReturn(this::doubt);
+            direct.onChange(this::schedulePathReconcile);
+            direct.onReconnect(this::suspectDrift);
         }
     }
 
-    /**
-     * Returns the number of operations applied to the host so far.
-     */
+    /** Returns the number of operations applied to the host so far. */
     long operations() {
         return ledger.entries().values().stream().mapToLong(OperationLedger.Entry::count).sum();
     }
@@ -120,8 +119,8 @@ final class SimHostDriver {
         hangsUntil = node.world().timeline().now() + millis;
     }
 
-    private void doubt() {
-        node.later(0, () -> core.accept(new NodeInput.MachineDoubted()));
+    private void suspectDrift() {
+        node.later(0, () -> core.accept(new NodeInput.DriftSuspected()));
     }
 
     void reconcile(NodeEffect.Reconcile pass) {
@@ -130,94 +129,96 @@ final class SimHostDriver {
             node.later(wait, () -> reconcile(pass));
             return;
         }
-        if (pass.kind() == Pass.REASONS) {
-            core.accept(new NodeInput.MachineHolds(pass.plan()));
+        if (pass.kind() == Pass.REASONS_ONLY) {
+            core.accept(new NodeInput.PlanApplied(pass.plan()));
             return;
         }
         try {
-            boolean whole = reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
-            sayWhatWasDone();
-            if (!whole) {
+            boolean complete = reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
+            traceOperations();
+            if (!complete) {
                 node.world().trace(node.number(), () -> "failed to apply part of the plan");
-                core.accept(new NodeInput.MachineHoldsPart(pass.plan()));
+                core.accept(new NodeInput.PlanPartlyApplied(pass.plan()));
                 return;
             }
-            node.world().witness().reached(node, pass.plan());
-            core.accept(new NodeInput.MachineHolds(pass.plan()));
+            node.world().observer().onPlanApplied(node, pass.plan());
+            core.accept(new NodeInput.PlanApplied(pass.plan()));
         } catch (IOException failed) {
-            node.world().trace(node.number(), () -> "failed to apply the plan: " + failed.getMessage());
-            core.accept(new NodeInput.MachineFailed());
+            node.world()
+                    .trace(node.number(), () -> "failed to apply the plan: " + failed.getMessage());
+            core.accept(new NodeInput.ReconcileFailed());
         }
     }
 
-    void keep(Plan plan) {
-        if (paths.keep(plan)) {
-            lookAtPaths();
+    void updatePaths(Plan plan) {
+        if (paths.setPlan(plan)) {
+            reconcilePaths();
         }
     }
 
-    void doubtPaths() {
-        paths.doubt();
-        lookAtPaths();
+    void recheckPaths() {
+        paths.recheck();
+        reconcilePaths();
     }
 
-    void doubtPath(Subject peer) {
-        paths.doubt(peer);
+    void recheckPath(Subject peer) {
+        paths.recheck(peer);
     }
 
-    /**
-     * Runs the path controller's periodic work and schedules the next run in one second.
-     */
+    /** Runs the path controller's periodic work and schedules the next run in one second. */
     void tick() {
         paths.tick();
-        lookAtPaths();
-        node.later(LOOK_MILLIS, this::tick);
+        reconcilePaths();
+        node.later(TICK_MILLIS, this::tick);
     }
 
-    private void answered(BooleanSupplier task) {
+    private void runPathTask(BooleanSupplier task) {
         if (task.getAsBoolean()) {
-            lookAtPaths();
+            reconcilePaths();
         }
     }
 
-    void knocked(IkeProbe door) {
-        knocker.receive(door);
+    void onIkeProbeReply(IkeEndpoint probe) {
+        ikeProber.receive(probe);
     }
 
-    void bound(UdpEndpoint from, SimTraversal.Binding binding) {
+    void onStunBinding(UdpEndpoint from, SimTraversal.Binding binding) {
         traversal.receive(from, binding);
     }
 
-    private void pathsSoon() {
+    private void schedulePathReconcile() {
         if (!pathsDue) {
             pathsDue = true;
             node.later(
                     1,
                     () -> {
                         pathsDue = false;
-                        lookAtPaths();
+                        reconcilePaths();
                     });
         }
     }
 
-    private void lookAtPaths() {
-        var kept = paths.plan();
-        if (kept == null) {
+    private void reconcilePaths() {
+        var pathPlan = paths.plan();
+        if (pathPlan == null) {
             return;
         }
         try {
-            paths.look();
-            sayWhatWasDone();
-            node.world().witness().looked(node, kept);
+            paths.reconcile();
+            traceOperations();
+            node.world().observer().onPathsReconciled(node, pathPlan);
         } catch (IOException failed) {
-            node.world().trace(node.number(), () -> "failed to reconcile paths: " + failed.getMessage());
+            node.world()
+                    .trace(
+                            node.number(),
+                            () -> "failed to reconcile paths: " + failed.getMessage());
         }
     }
 
-    private void sayWhatWasDone() {
+    private void traceOperations() {
         long operations = operations();
-        if (operations != said) {
-            said = operations;
+        if (operations != tracedOperations) {
+            tracedOperations = operations;
             node.world().trace(node.number(), () -> "host operations: " + causes());
         }
     }

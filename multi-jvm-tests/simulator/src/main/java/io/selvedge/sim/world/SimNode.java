@@ -7,14 +7,14 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.sim.host.CrashPoint;
-import io.selvedge.sim.host.Crashed;
-import io.selvedge.sim.ike.IkeDaemon;
+import io.selvedge.sim.host.SimulatedCrash;
+import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,23 +24,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated node: a host, a disk, clocks and, while it is running, a node agent that executes the production code. The agent can crash before any step. The next agent then finds the state that was left on the host and on the disk.
+ * A simulated node: a host, a disk, clocks and, while it is running, a node agent that executes the
+ * production code. The agent can crash before any step. The next agent then finds the state that
+ * was left on the host and on the disk.
  */
 public final class SimNode {
-    private final World world;
+    private final SimWorld world;
     private final int number;
     private final Subject subject;
     private final Signer signer;
-    private final CrashPoint fuse = new CrashPoint();
+    private final CrashPoint crashPoint = new CrashPoint();
     private final NodeStore store = new NodeStore();
     private final NodeClock clock;
     private final SplittableRandom random;
-    private final Machine machine;
-    private @Nullable List<SignedRecord> enrolment;
+    private final SimHost host;
+    private @Nullable List<SignedRecord> enrollment;
     private @Nullable SimProcess process;
     private boolean rebootsWhenCrashed;
 
-    SimNode(World world, int number, Signer signer) {
+    SimNode(SimWorld world, int number, Signer signer) {
         this.world = world;
         this.number = number;
         this.subject = new Subject(SimAuthority.CLUSTER, "u" + number);
@@ -49,11 +51,14 @@ public final class SimNode {
         this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
         boolean connector = world.scenario().isConnector(number);
         var timeline = world.timeline();
-        this.machine =
-                new Machine(
-                        fuse,
-                        new IkeDaemon(timeline, world.underlay(), number, connector ? 4500 : 4600),
-                        connector ? null : new IkeDaemon(timeline, world.underlay(), number, 4500));
+        this.host =
+                new SimHost(
+                        crashPoint,
+                        new SimIkeDaemon(
+                                timeline, world.underlay(), number, connector ? 4500 : 4600),
+                        connector
+                                ? null
+                                : new SimIkeDaemon(timeline, world.underlay(), number, 4500));
     }
 
     static IkeKey ikeKey(int node) {
@@ -75,8 +80,8 @@ public final class SimNode {
         return signer;
     }
 
-    public Machine machine() {
-        return machine;
+    public SimHost host() {
+        return host;
     }
 
     public NodeClock clock() {
@@ -87,11 +92,11 @@ public final class SimNode {
         return store;
     }
 
-    CrashPoint fuse() {
-        return fuse;
+    CrashPoint crashPoint() {
+        return crashPoint;
     }
 
-    public World world() {
+    public SimWorld world() {
         return world;
     }
 
@@ -99,115 +104,105 @@ public final class SimNode {
         return random;
     }
 
-    /**
-     * Returns whether the node agent is running.
-     */
-    public boolean isOn() {
+    /** Returns whether the node agent is running. */
+    public boolean isRunning() {
         return process != null;
     }
 
-    /**
-     * Returns the running node agent, or null if it is not running.
-     */
+    /** Returns the running node agent, or null if it is not running. */
     public @Nullable SimProcess process() {
         return process;
     }
 
     /**
-     * Returns the node's record replica, or null if the agent is not running or the replica is restarting after a disk failure.
+     * Returns the node's record replica, or null if the agent is not running or the replica is
+     * restarting after a disk failure.
      */
-    public @Nullable RecordReplica fabric() {
-        return process == null ? null : process.fabric();
+    public @Nullable RecordReplica replica() {
+        return process == null ? null : process.replica();
     }
 
-    /**
-     * Starts the node agent unless it is already running, and powers on the host if necessary.
-     */
+    /** Starts the node agent unless it is already running, and powers on the host if necessary. */
     void start() {
-        if (isOn()) {
+        if (isRunning()) {
             return;
         }
-        if (!machine.isOn()) {
-            machine.switchOn();
+        if (!host.isOn()) {
+            host.powerOn();
         }
-        var known = enrolment;
+        var known = enrollment;
         if (known == null) {
-            known = world.cloud().enrolment(number);
-            enrolment = known;
+            known = world.simAuthority().enrollment(number);
+            enrollment = known;
         }
         world.trace(number, () -> "node agent started");
-        var begun = new SimProcess(this, known);
-        process = begun;
-        guarded(begun::start);
+        var started = new SimProcess(this, known);
+        process = started;
+        runCatchingCrash(started::start);
     }
 
     /**
-     * Schedules a crash of the node agent after a number of steps. An idle agent takes a step within one second.
+     * Schedules a crash of the node agent after a number of steps. An idle agent takes a step
+     * within one second.
      */
     void crashAfter(int steps, boolean reboot) {
-        if (isOn()) {
+        if (isRunning()) {
             rebootsWhenCrashed = reboot;
-            fuse.light(steps);
-            store.endAfter(steps);
-            later(900, fuse::step);
+            crashPoint.arm(steps);
+            store.crashAfter(steps);
+            later(900, crashPoint::step);
         }
     }
 
-    /**
-     * Cancels a crash scheduled by {@link #crashAfter}, if it has not happened yet.
-     */
-    void endNoMore() {
-        fuse.putOut();
-        store.endNoMore();
+    /** Cancels a crash scheduled by {@link #crashAfter}, if it has not happened yet. */
+    void cancelCrash() {
+        crashPoint.disarm();
+        store.cancelCrash();
     }
 
-    private void die() {
+    private void crash() {
         boolean reboot = rebootsWhenCrashed;
         world.trace(number, () -> reboot ? "host lost power" : "node agent crashed");
         process = null;
-        fuse.putOut();
-        machine.daemons().forEach(IkeDaemon::forgetListeners);
+        crashPoint.disarm();
+        host.daemons().forEach(SimIkeDaemon::clearListeners);
         store.close(reboot, random);
-        loseWhatTheCodeDoesNotKeep();
+        dropUnpersistedState();
         if (reboot) {
-            machine.switchOff();
+            host.powerOff();
             world.workloads().reboot(number);
         }
     }
 
-    /**
-     * Erases the node's disk, and powers off the host if the node agent is running.
-     */
+    /** Erases the node's disk, and powers off the host if the node agent is running. */
     void loseDisk() {
-        if (isOn()) {
+        if (isRunning()) {
             rebootsWhenCrashed = true;
-            die();
+            crash();
         }
         store.loseRecords();
         store.loseReservations();
-        world.notary().forgets(signer.key());
-        world.witness().lostDisk(this);
+        world.signatures().clearHistory(signer.key());
+        world.observer().onDiskLost(this);
     }
 
-    /**
-     * Flips random bits on the node's disk. Does nothing while the node agent is running.
-     */
-    void rot(int bits) {
-        if (!isOn()) {
+    /** Flips random bits on the node's disk. Does nothing while the node agent is running. */
+    void corruptDisk(int bits) {
+        if (!isRunning()) {
             try {
-                store.rot(bits, random);
+                store.corrupt(bits, random);
             } catch (IOException unreadable) {
                 throw new UncheckedIOException(unreadable);
             }
-            world.witness().lostDisk(this);
+            world.observer().onDiskLost(this);
         }
     }
 
-    private void loseWhatTheCodeDoesNotKeep() {
-        if (!world.code().keepsRecords()) {
+    private void dropUnpersistedState() {
+        if (!world.code().persistsRecords()) {
             store.loseRecords();
         }
-        if (!world.code().keepsReservations()) {
+        if (!world.code().persistsReservations()) {
             store.loseReservations();
         }
     }
@@ -215,73 +210,70 @@ public final class SimNode {
     /**
      * Runs an action as part of the node agent, and handles a simulated crash during the action.
      */
-    private void guarded(Runnable what) {
+    private void runCatchingCrash(Runnable action) {
         try {
-            what.run();
-        } catch (Crashed | MemoryDisk.PowerCut ended) {
-            die();
+            action.run();
+        } catch (SimulatedCrash | MemoryDisk.PowerCut crash) {
+            crash();
         }
     }
 
     /**
-     * Schedules an action for the current node agent process. The action is skipped if that process has crashed by then.
+     * Schedules an action for the current node agent process. The action is skipped if that process
+     * has crashed by then.
      */
-    void later(long millis, Runnable what) {
-        var mine = process;
-        if (mine != null) {
+    void later(long millis, Runnable action) {
+        var owner = process;
+        if (owner != null) {
             world.timeline()
                     .after(
                             millis,
                             () -> {
-                                if (mine.equals(process)) {
-                                    guarded(what);
+                                if (owner.equals(process)) {
+                                    runCatchingCrash(action);
                                 }
                             });
         }
     }
 
-    /**
-     * Passes new records to the node agent from the authority that runs on this node.
-     */
+    /** Passes new records to the node agent from the authority that runs on this node. */
     void publish(List<SignedRecord> records) {
-        later(1, () -> with(running -> running.publish(records)));
+        later(1, () -> ifRunning(running -> running.publish(records)));
     }
 
-    /**
-     * Delivers a gossip datagram that has arrived for one of the node's addresses.
-     */
+    /** Delivers a gossip datagram that has arrived for one of the node's addresses. */
     void receive(int from, IpAddress source, Bytes datagram) {
-        with(running -> running.receive(from, source, datagram));
+        ifRunning(running -> running.receive(from, source, datagram));
     }
 
     void podsChanged() {
-        later(100, () -> with(SimProcess::podsChanged));
+        later(100, () -> ifRunning(SimProcess::podsChanged));
     }
 
-    void knocked(IkeProbe door) {
-        with(running -> running.knocked(door));
+    void onIkeProbeReply(IkeEndpoint probe) {
+        ifRunning(running -> running.onIkeProbeReply(probe));
     }
 
     void receive(UdpEndpoint from, SimTraversal.Binding binding) {
-        with(running -> running.receive(from, binding));
+        ifRunning(running -> running.receive(from, binding));
     }
 
-    void overhear(Bytes announcement) {
-        with(running -> running.overhear(announcement));
+    void onLanAnnouncement(Bytes announcement) {
+        ifRunning(running -> running.onLanAnnouncement(announcement));
     }
 
-    private void with(Consumer<SimProcess> what) {
+    private void ifRunning(Consumer<SimProcess> action) {
         var running = process;
         if (running != null) {
-            guarded(() -> what.accept(running));
+            runCatchingCrash(() -> action.accept(running));
         }
     }
 
     /**
      * Returns the records of the running node agent, or an empty set if its replica is not running.
      */
-    public RecordSet held() {
-        var running = fabric();
+    public RecordSet records() {
+        var running = replica();
         return running == null ? new RecordSet() : running.records();
     }
 }

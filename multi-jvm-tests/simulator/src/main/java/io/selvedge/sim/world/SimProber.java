@@ -12,11 +12,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Simulates ICMP probing by tracing echo packets through the simulated network, where each probe can be lost. It uses the same probe intervals as the real prober.
+ * Simulates ICMP probing by tracing echo packets through the simulated network, where each probe
+ * can be lost. It uses the same probe intervals as the real prober.
  */
 final class SimProber implements Prober {
     /**
-     * The interval between probes of a healthy path. The next constant is the interval for comparing several connectors.
+     * The interval between probes of a healthy path. The next constant is the interval for
+     * comparing several connectors.
      */
     static final long PATH_MILLIS = 2_000;
 
@@ -24,17 +26,17 @@ final class SimProber implements Prober {
 
     private static final long TIMEOUT_MILLIS = 500;
 
-    private final long calmMillis;
+    private final long idleIntervalMillis;
 
     private final SimNode node;
     private final IpAddress source;
     private final boolean direct;
     private final FpingProber.Listener listener;
-    private final ProbeRate alertness;
-    private final Runnable onAlert = this::begin;
+    private final ProbeRate probeRate;
+    private final Runnable onAlert = this::restart;
     private final Set<IpAddress> answering = new HashSet<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
-    private SortedSet<IpAddress> asked = new TreeSet<>();
+    private SortedSet<IpAddress> idleTargets = new TreeSet<>();
     private int round;
 
     SimProber(
@@ -42,59 +44,60 @@ final class SimProber implements Prober {
             IpAddress source,
             boolean direct,
             FpingProber.Listener listener,
-            ProbeRate alertness,
-            long calmMillis) {
-        this.calmMillis = calmMillis;
+            ProbeRate probeRate,
+            long idleIntervalMillis) {
+        this.idleIntervalMillis = idleIntervalMillis;
         this.node = node;
         this.source = source;
         this.direct = direct;
         this.listener = listener;
-        this.alertness = alertness;
-        alertness.onAlert(onAlert);
+        this.probeRate = probeRate;
+        probeRate.addListener(onAlert);
     }
 
     @Override
-    public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> calmly) {
-        if (addresses.equals(watched) && calmly.equals(asked)) {
+    public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> probedWhenIdle) {
+        if (addresses.equals(watched) && probedWhenIdle.equals(idleTargets)) {
             return;
         }
-        boolean news = !watched.containsAll(addresses) || !asked.containsAll(calmly);
+        boolean hasNewTargets =
+                !watched.containsAll(addresses) || !idleTargets.containsAll(probedWhenIdle);
         watched = new TreeSet<>(addresses);
-        asked = new TreeSet<>(calmly);
-        if (news) {
-            alertness.raise();
+        idleTargets = new TreeSet<>(probedWhenIdle);
+        if (hasNewTargets) {
+            probeRate.startFastMode();
         }
-        begin();
+        restart();
     }
 
     @Override
-    public void doubt(SortedSet<IpAddress> addresses) {
-        alertness.raise();
+    public void probeFast(SortedSet<IpAddress> addresses) {
+        probeRate.startFastMode();
     }
 
-    private void begin() {
-        int mine = ++round;
-        node.later(0, () -> probe(mine));
+    private void restart() {
+        int ownRound = ++round;
+        node.later(0, () -> probe(ownRound));
     }
 
-    private void probe(int mine) {
-        boolean alert = alertness.isAlert();
-        var now = alert ? watched : asked;
-        if (mine != round || now.isEmpty()) {
+    private void probe(int ownRound) {
+        boolean fast = probeRate.isFast();
+        var targets = fast ? watched : idleTargets;
+        if (ownRound != round || targets.isEmpty()) {
             return;
         }
-        node.later(alert ? alertness.periodMillis() : calmMillis, () -> probe(mine));
+        node.later(fast ? probeRate.periodMillis() : idleIntervalMillis, () -> probe(ownRound));
         var world = node.world();
-        double arrives = Math.pow(1 - world.loss(), 2);
-        for (var address : now) {
-            boolean survives = arrives == 1 || node.random().nextDouble() < arrives;
-            if (world.packets().probe(node.number(), source, address, direct, survives)) {
+        double roundTripRate = Math.pow(1 - world.loss(), 2);
+        for (var address : targets) {
+            boolean survives = roundTripRate == 1 || node.random().nextDouble() < roundTripRate;
+            if (world.packetTracer().probe(node.number(), source, address, direct, survives)) {
                 answering.add(address);
                 node.later(world.roundTripMillis(), () -> listener.answered(address));
             } else {
                 node.later(TIMEOUT_MILLIS, () -> listener.missed(address));
                 if (answering.remove(address)) {
-                    alertness.raise();
+                    probeRate.startFastMode();
                 }
             }
         }
@@ -102,8 +105,8 @@ final class SimProber implements Prober {
 
     @Override
     public void close() {
-        alertness.forget(onAlert);
+        probeRate.removeListener(onAlert);
         watched = new TreeSet<>();
-        asked = new TreeSet<>();
+        idleTargets = new TreeSet<>();
     }
 }

@@ -8,7 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.node.FabricInput;
 import io.selvedge.replication.node.RecordReplica;
@@ -19,182 +19,185 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated node agent process, which drives the production {@link NodeCore} as the guardian actor does. Work that one component triggers in another runs as a separate event, as if it went through a mailbox. A crash discards the instance.
+ * A simulated node agent process, which drives the production {@link NodeCore} as the guardian
+ * actor does. Work that one component triggers in another runs as a separate event, as if it went
+ * through a mailbox. A crash discards the instance.
  */
 public final class SimProcess {
-    private static final Duration INTERVAL = Duration.ofSeconds(30);
+    private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(30);
     private static final Backoff BACKOFF =
             Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(30));
 
     /**
      * The interval at which the authority rereads the desired state without a change notification.
      */
-    private static final long AUTHORITY_MILLIS = 60_000;
+    private static final long AUTHORITY_RESYNC_MILLIS = 60_000;
 
     private final SimNode node;
     private final NodeCore core;
-    private final SimReplicaDriver fabric;
-    private final SimHostDriver machine;
+    private final SimReplicaDriver replica;
+    private final SimHostDriver host;
     private final SimServiceDriver services;
-    private long looks;
+    private long resyncGeneration;
     private boolean hasAuthority;
 
-    SimProcess(SimNode node, List<SignedRecord> enrolment) {
+    SimProcess(SimNode node, List<SignedRecord> enrollment) {
         this.node = node;
-        this.core = new NodeCore(node.world().code().planner(node), INTERVAL, BACKOFF);
-        this.fabric = new SimReplicaDriver(node, enrolment, this::happened);
-        this.machine = new SimHostDriver(node, this::happened);
-        this.services = new SimServiceDriver(node, this::happened);
+        this.core = new NodeCore(node.world().code().planner(node), RESYNC_INTERVAL, BACKOFF);
+        this.replica = new SimReplicaDriver(node, enrollment, this::handle);
+        this.host = new SimHostDriver(node, this::handle);
+        this.services = new SimServiceDriver(node, this::handle);
     }
 
     void start() {
-        machine.tick();
-        fabric.open();
-        publishAgain();
+        host.tick();
+        replica.open();
+        republish();
+    }
+
+    /** Returns the record replica, or null while it is restarting after a disk failure. */
+    @Nullable RecordReplica replica() {
+        return replica.replica();
     }
 
     /**
-     * Returns the record replica, or null while it is restarting after a disk failure.
+     * Returns the local address from which gossip datagrams are sent, or null if no socket is
+     * bound.
      */
-    @Nullable RecordReplica fabric() {
-        return fabric.fabric();
+    @Nullable IpAddress boundAddress() {
+        return replica.boundAddress();
     }
 
-    /**
-     * Returns the local address from which gossip datagrams are sent, or null if no socket is bound.
-     */
-    @Nullable IpAddress bound() {
-        return fabric.bound();
-    }
-
-    /**
-     * Returns the plan computed from the node's current view, or null if there is no plan yet.
-     */
-    public @Nullable Plan planned() {
-        return core.planned();
+    /** Returns the plan computed from the node's current view, or null if there is no plan yet. */
+    public @Nullable Plan latestPlan() {
+        return core.desiredPlan();
     }
 
     /**
      * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
      */
-    public @Nullable Plan held() {
-        return core.held();
+    public @Nullable Plan appliedPlan() {
+        return core.appliedPlan();
     }
 
     /**
      * Returns the number of operations applied to the host so far, including service rule updates.
      */
     public long operations() {
-        return machine.operations() + services.operations();
+        return host.operations() + services.operations();
     }
 
-    /**
-     * Blocks reconciliation for the given number of milliseconds, as if the drivers hung.
-     */
+    /** Blocks reconciliation for the given number of milliseconds, as if the drivers hung. */
     void hang(long millis) {
-        machine.hang(millis);
+        host.hang(millis);
     }
 
     void receive(int from, IpAddress source, Bytes datagram) {
-        fabric.receive(from, source, datagram);
+        replica.receive(from, source, datagram);
     }
 
-    void overhear(Bytes announcement) {
-        fabric.overhear(announcement);
+    void onLanAnnouncement(Bytes announcement) {
+        replica.onLanAnnouncement(announcement);
     }
 
     void podsChanged() {
         services.podsChanged();
     }
 
-    void knocked(IkeProbe door) {
-        machine.knocked(door);
+    void onIkeProbeReply(IkeEndpoint probe) {
+        host.onIkeProbeReply(probe);
     }
 
     void receive(UdpEndpoint from, SimTraversal.Binding binding) {
-        machine.bound(from, binding);
+        host.onStunBinding(from, binding);
     }
 
-    /**
-     * Passes records to the node core from the authority that runs on this node.
-     */
+    /** Passes records to the node core from the authority that runs on this node. */
     void publish(List<SignedRecord> records) {
-        happened(new NodeInput.Published(records));
+        handle(new NodeInput.RecordsPublished(records));
     }
 
-    private void publishAgain() {
-        happened(new NodeInput.PublishDue());
-        node.later(NodeCore.PUBLISH_AGAIN.toMillis(), this::publishAgain);
+    private void republish() {
+        handle(new NodeInput.PublishDue());
+        node.later(NodeCore.REPUBLISH_INTERVAL.toMillis(), this::republish);
     }
 
-    private void happened(NodeInput what) {
-        var before = core.planned();
-        var effects = core.on(what);
-        var plan = core.planned();
+    private void handle(NodeInput input) {
+        var before = core.desiredPlan();
+        var effects = core.on(input);
+        var plan = core.desiredPlan();
         if (plan != null && !plan.equals(before)) {
-            node.world().witness().planned(node, plan);
+            node.world().observer().onPlanned(node, plan);
         }
         effects.forEach(this::perform);
     }
 
     private void perform(NodeEffect effect) {
         switch (effect) {
-            case NodeEffect.Reconcile pass -> node.later(1, () -> machine.reconcile(pass));
-            case NodeEffect.LookAfter(var pause) -> lookAfter(pause);
-            case NodeEffect.KeepPaths(var plan) -> node.later(0, () -> machine.keep(plan));
-            case NodeEffect.Unplanned(var why) -> {
-                if (why != null) {
-                    throw why;
+            case NodeEffect.Reconcile pass -> node.later(1, () -> host.reconcile(pass));
+            case NodeEffect.ScheduleResync(var delay) -> scheduleResync(delay);
+            case NodeEffect.UpdatePaths(var plan) -> node.later(0, () -> host.updatePaths(plan));
+            case NodeEffect.SetPlanningFault(var failure) -> {
+                if (failure != null) {
+                    throw failure;
                 }
             }
-            case NodeEffect.LimitPath _, NodeEffect.JudgeConnector _, NodeEffect.Overlapping _ -> {}
-            case NodeEffect.DoubtPaths _ -> node.later(0, machine::doubtPaths);
-            case NodeEffect.DoubtPath(var peer) -> node.later(0, () -> machine.doubtPath(peer));
-            case NodeEffect.TellDetour(var peer) -> input(new FabricInput.Detoured(peer));
-            case NodeEffect.Bind(var address) -> node.later(0, () -> fabric.bind(address));
-            case NodeEffect.Reach(var peers) -> input(new FabricInput.Reached(peers));
-            case NodeEffect.Sight(var peers) -> input(new FabricInput.Sighted(peers));
+            case NodeEffect.SetPathMtu _,
+                    NodeEffect.RecordForwardingProbe _,
+                    NodeEffect.WarnOverlaps _ -> {}
+            case NodeEffect.RecheckPaths _ -> node.later(0, host::recheckPaths);
+            case NodeEffect.RecheckPath(var peer) -> node.later(0, () -> host.recheckPath(peer));
+            case NodeEffect.AnnounceRelayFallback(var peer) ->
+                    input(new FabricInput.DirectPathLeft(peer));
+            case NodeEffect.Bind(var address) -> node.later(0, () -> replica.bind(address));
+            case NodeEffect.SetReachablePeers(var peers) ->
+                    input(new FabricInput.ReachablePeersChanged(peers));
+            case NodeEffect.SetObservedEndpoints(var peers) ->
+                    input(new FabricInput.EndpointsObserved(peers));
             case NodeEffect.Publish(var records) -> input(new FabricInput.Published(records));
-            case NodeEffect.KeepServices news -> services.keep(news);
-            case NodeEffect.Say(var payload) -> input(new FabricInput.Said(payload));
-            case NodeEffect.Join _ -> beginAuthority();
-            case NodeEffect.Believe _, NodeEffect.Note _ -> {} // Reports are not simulated.
+            case NodeEffect.UpdateServices update -> services.onUpdate(update);
+            case NodeEffect.PublishLocalRecord(var payload) ->
+                    input(new FabricInput.LocalRecordChanged(payload));
+            case NodeEffect.JoinCluster _ -> startAuthority();
+            case NodeEffect.UpdateView _,
+                    NodeEffect.EnqueueReports _ -> {} // Reports are not simulated.
         }
     }
 
     private void input(FabricInput input) {
-        node.later(0, () -> fabric.input(input));
+        node.later(0, () -> replica.input(input));
     }
 
-    private void lookAfter(Duration pause) {
-        long mine = ++looks;
+    private void scheduleResync(Duration delay) {
+        long generation = ++resyncGeneration;
         node.later(
-                pause.toMillis(),
+                delay.toMillis(),
                 () -> {
-                    if (mine == looks) {
-                        happened(new NodeInput.LookDue());
+                    if (generation == resyncGeneration) {
+                        handle(new NodeInput.ResyncDue());
                     }
                 });
     }
 
     /**
-     * Starts the authority on node 0 once that node has a fabric address, and publishes all current records.
+     * Starts the authority on node 0 once that node has a fabric address, and publishes all current
+     * records.
      */
-    private void beginAuthority() {
+    private void startAuthority() {
         if (node.number() == 0 && !hasAuthority) {
             hasAuthority = true;
             node.later(
                     0,
                     () -> {
-                        node.world().decide();
-                        publish(node.world().cloud().published());
-                        node.later(AUTHORITY_MILLIS, this::askAuthority);
+                        node.world().reconcileAuthority();
+                        publish(node.world().simAuthority().published());
+                        node.later(AUTHORITY_RESYNC_MILLIS, this::resyncAuthority);
                     });
         }
     }
 
-    private void askAuthority() {
-        publish(node.world().decide());
-        node.later(AUTHORITY_MILLIS, this::askAuthority);
+    private void resyncAuthority() {
+        publish(node.world().reconcileAuthority());
+        node.later(AUTHORITY_RESYNC_MILLIS, this::resyncAuthority);
     }
 }

@@ -19,56 +19,55 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the production {@link RecordReplica} with a simulated disk and socket. After a disk failure it restarts from the stored records, as the real actor does. It then has no socket and no neighbors until the node core provides them again.
+ * Runs the production {@link RecordReplica} with a simulated disk and socket. After a disk failure
+ * it restarts from the stored records, as the real actor does. It then has no socket and no
+ * neighbors until the node core provides them again.
  */
 final class SimReplicaDriver {
     private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
     private static final long RESTART_MILLIS = 500;
 
     private final SimNode node;
-    private final World world;
-    private final List<SignedRecord> enrolment;
+    private final SimWorld world;
+    private final List<SignedRecord> enrollment;
     private final Consumer<NodeInput> core;
 
-    /**
-     * The inputs that arrived while the replica was restarting.
-     */
+    /** The inputs that arrived while the replica was restarting. */
     private final Deque<FabricInput> waiting = new ArrayDeque<>();
 
-    private @Nullable RecordReplica fabric;
-    private @Nullable IpAddress bound;
-    private long life;
+    private @Nullable RecordReplica replica;
+    private @Nullable IpAddress boundAddress;
+    private long incarnation;
 
-    SimReplicaDriver(SimNode node, List<SignedRecord> enrolment, Consumer<NodeInput> core) {
+    SimReplicaDriver(SimNode node, List<SignedRecord> enrollment, Consumer<NodeInput> core) {
         this.node = node;
         this.world = node.world();
-        this.enrolment = enrolment;
+        this.enrollment = enrollment;
         this.core = core;
     }
 
-    /**
-     * Returns the record replica, or null while it is restarting.
-     */
-    @Nullable RecordReplica fabric() {
-        return fabric;
+    /** Returns the record replica, or null while it is restarting. */
+    @Nullable RecordReplica replica() {
+        return replica;
     }
 
     /**
-     * Returns the local address from which gossip datagrams are sent, or null if no socket is bound.
+     * Returns the local address from which gossip datagrams are sent, or null if no socket is
+     * bound.
      */
-    @Nullable IpAddress bound() {
-        return bound;
+    @Nullable IpAddress boundAddress() {
+        return boundAddress;
     }
 
     void open() {
-        long mine = ++life;
-        core.accept(new NodeInput.PartStarted());
+        long ownIncarnation = ++incarnation;
+        core.accept(new NodeInput.ComponentStarted());
         try {
-            var held = node.store().open(node.random(), world.verifier()::verify);
-            fabric =
+            var stored = node.store().open(node.random(), world.verifier()::verify);
+            replica =
                     new RecordReplica(
-                            new RecordReplica.Self(node.subject(), node.signer(), world.root()),
-                            held,
+                            new RecordReplica.Identity(node.subject(), node.signer(), world.root()),
+                            stored,
                             node.store().reserved(),
                             world.verifier(),
                             GossipSettings.DEFAULT);
@@ -76,80 +75,78 @@ final class SimReplicaDriver {
             restart();
             return;
         }
-        world.witness().opened(node);
-        perform(fabric.start(enrolment, node.clock().steady(), node.random()));
-        while (life == mine && !waiting.isEmpty()) {
-            turn(waiting.remove());
+        world.observer().onStoreOpened(node);
+        perform(replica.start(enrollment, node.clock().monotonic(), node.random()));
+        while (incarnation == ownIncarnation && !waiting.isEmpty()) {
+            process(waiting.remove());
         }
-        tick(mine);
+        tick(ownIncarnation);
     }
 
     private void restart() {
-        fabric = null;
-        bound = null;
-        life++;
+        replica = null;
+        boundAddress = null;
+        incarnation++;
         node.later(RESTART_MILLIS, this::open);
     }
 
-    private void tick(long mine) {
-        if (life == mine) {
-            turn(new FabricInput.Underlay(List.of(world.underlay().addressOf(node.number()))));
-            turn(new FabricInput.Tick());
-            node.later(TICK_MILLIS, () -> tick(mine));
+    private void tick(long ownIncarnation) {
+        if (incarnation == ownIncarnation) {
+            process(
+                    new FabricInput.UnderlayChanged(
+                            List.of(world.underlay().addressOf(node.number()))));
+            process(new FabricInput.Tick());
+            node.later(TICK_MILLIS, () -> tick(ownIncarnation));
         }
     }
 
     void bind(IpAddress address) {
-        if (fabric != null) {
-            bound = address;
+        if (replica != null) {
+            boundAddress = address;
         }
     }
 
-    /**
-     * Processes an input immediately, or queues it if the replica is restarting.
-     */
+    /** Processes an input immediately, or queues it if the replica is restarting. */
     void input(FabricInput input) {
-        if (fabric == null) {
+        if (replica == null) {
             waiting.add(input);
         } else {
-            turn(input);
+            process(input);
         }
     }
 
-    /**
-     * Processes a gossip datagram that has arrived for the node's address.
-     */
+    /** Processes a gossip datagram that has arrived for the node's address. */
     void receive(int from, IpAddress source, Bytes datagram) {
-        var running = fabric;
-        if (running != null && bound != null) {
+        var running = replica;
+        if (running != null && boundAddress != null) {
             var input = new FabricInput.Datagram(source, datagram);
-            var effects = running.on(input, node.clock().steady(), node.random());
-            world.witness().received(node, from, effects);
+            var effects = running.on(input, node.clock().monotonic(), node.random());
+            world.observer().onReceived(node, from, effects);
             perform(effects);
         }
     }
 
-    void overhear(Bytes announcement) {
-        turn(new FabricInput.Overheard(announcement));
+    void onLanAnnouncement(Bytes announcement) {
+        process(new FabricInput.AnnouncementReceived(announcement));
     }
 
-    private void turn(FabricInput input) {
-        var running = fabric;
+    private void process(FabricInput input) {
+        var running = replica;
         if (running != null) {
-            perform(running.on(input, node.clock().steady(), node.random()));
+            perform(running.on(input, node.clock().monotonic(), node.random()));
         }
     }
 
     private void perform(List<FabricEffect> effects) {
         try {
             for (var effect : world.code().order(effects)) {
-                node.fuse().step();
-                if (world.code().does(effect)) {
+                node.crashPoint().step();
+                if (world.code().executes(effect)) {
                     perform(effect);
                 }
             }
-            if (fabric != null) {
-                fabric.settle();
+            if (replica != null) {
+                replica.evictBodies();
             }
         } catch (IOException failed) {
             world.trace(node.number(), () -> "disk operation failed: " + failed.getMessage());
@@ -162,51 +159,54 @@ final class SimReplicaDriver {
         switch (effect) {
             case FabricEffect.Reserve(var upTo) -> store.reserve(upTo);
             case FabricEffect.Store(var records) -> {
-                records.forEach(this::noteOwn);
+                records.forEach(this::registerIfOwn);
                 store.append(records);
                 world.trace(node.number(), () -> "stored " + records);
-                world.witness().stored(node, records);
+                world.observer().onStored(node, records);
             }
-            case FabricEffect.Forget(var records) -> {
-                world.witness().forgetting(node, records);
+            case FabricEffect.Delete(var records) -> {
+                world.observer().beforeDelete(node, records);
                 store.drop(records);
             }
             case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
             case FabricEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
-            case FabricEffect.Believe(var view) -> {
-                world.witness().believed(node, view);
-                core.accept(new NodeInput.Believed(view));
+            case FabricEffect.ViewUpdated(var view) -> {
+                world.observer().onViewUpdated(node, view);
+                core.accept(new NodeInput.ViewUpdated(view));
             }
-            case FabricEffect.Serve(var services) -> core.accept(new NodeInput.Served(services));
-            case FabricEffect.DetourHeard(var peer) -> core.accept(new NodeInput.DetourHeard(peer));
-            case FabricEffect.Refused(var from, var cause, var detail) ->
+            case FabricEffect.ServicesUpdated(var services) ->
+                    core.accept(new NodeInput.ServicesUpdated(services));
+            case FabricEffect.PeerLeftDirectPath(var peer) ->
+                    core.accept(new NodeInput.PeerFellBackToRelay(peer));
+            case FabricEffect.Rejected(var from, var cause, var detail) ->
                     world.trace(
                             node.number(),
                             () -> "rejected input from " + from + ", " + cause + ": " + detail);
             case FabricEffect.DuplicateIdentity(var seen) ->
-                    alarm("wrongly reported a duplicate of its identity at version " + seen);
+                    failIfHonest("wrongly reported a duplicate of its identity at version " + seen);
         }
     }
 
     /**
-     * Registers a record that this node has signed. The record counts as signed only when it is written to disk, because it cannot be sent earlier.
+     * Registers a record that this node has signed. The record counts as signed only when it is
+     * written to disk, because it cannot be sent earlier.
      */
-    private void noteOwn(SignedRecord record) {
+    private void registerIfOwn(SignedRecord record) {
         if (record.header().writer().equals(node.signer().key())) {
-            world.notary().note(record);
+            world.signatures().register(record);
         }
     }
 
-    private void alarm(String what) {
-        if (world.notary().isHonest(node.signer().key())) {
-            throw new InvariantViolation("no false alarm", "node " + node.number() + " " + what);
+    private void failIfHonest(String message) {
+        if (world.signatures().isHonest(node.signer().key())) {
+            throw new InvariantViolation("no false alarm", "node " + node.number() + " " + message);
         }
     }
 
     private void send(IpAddress to, Bytes datagram) {
-        var own = bound;
+        var own = boundAddress;
         if (own != null) {
-            world.witness().sent(node, datagram);
+            world.observer().beforeSend(node, datagram);
             var packet =
                     new OverlayPacket(
                             own, to, OverlayPacket.Kind.CONTROL, datagram.size() + 28, datagram);

@@ -18,7 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the production service controller on a simulated node and probes the node's peers, in place of the service and health actors.
+ * Runs the production service controller on a simulated node and probes the node's peers, in place
+ * of the service and health actors.
  */
 final class SimServiceDriver {
     private static final long PROBE_MILLIS = 1_000;
@@ -26,27 +27,27 @@ final class SimServiceDriver {
     private final SimNode node;
     private final Consumer<NodeInput> core;
     private final OperationLedger ledger = new OperationLedger();
-    private final ServiceController keeper;
-    private final HealthProbeHistory proofs = new HealthProbeHistory();
-    private Map<Subject, FlapDamping.Probed> probed = Map.of();
-    private NodeEffect.@Nullable KeepServices told;
+    private final ServiceController controller;
+    private final HealthProbeHistory probeHistory = new HealthProbeHistory();
+    private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
+    private NodeEffect.@Nullable UpdateServices lastUpdate;
     private @Nullable ServiceFacts facts;
-    private long looks;
+    private long latestGeneration;
 
     SimServiceDriver(SimNode node, Consumer<NodeInput> core) {
         this.node = node;
         this.core = core;
-        this.keeper =
+        this.controller =
                 new ServiceController(
-                        new ServiceController.Parts(
+                        new ServiceController.Dependencies(
                                 true,
-                                node.machine().services(),
+                                node.host().services(),
                                 ledger,
                                 new StatusRegistry(),
                                 core,
                                 now -> facts = now,
                                 node.clock(),
-                                node.clock()::steadyMillis));
+                                node.clock()::monotonicMillis));
     }
 
     long operations() {
@@ -54,42 +55,45 @@ final class SimServiceDriver {
     }
 
     /**
-     * Passes a service update to the controller. Nothing runs until the first service exists, so that scenarios without services stay fast.
+     * Passes a service update to the controller. Nothing runs until the first service exists, so
+     * that scenarios without services stay fast.
      */
-    void keep(NodeEffect.KeepServices news) {
-        if (told == null && news.services().isEmpty()) {
+    void onUpdate(NodeEffect.UpdateServices update) {
+        if (lastUpdate == null && update.services().isEmpty()) {
             return;
         }
-        if (told == null) {
+        if (lastUpdate == null) {
             node.later(0, this::probe);
             node.podsChanged();
         }
-        told = news;
-        keeper.keep(news);
-        lookAfter(1);
+        lastUpdate = update;
+        controller.update(update);
+        scheduleReconcile(1);
     }
 
     void podsChanged() {
-        if (told != null) {
-            keeper.run(node.world().workloads().of(node.number()));
-            lookAfter(1);
+        if (lastUpdate != null) {
+            controller.updatePods(node.world().workloads().podsOf(node.number()));
+            scheduleReconcile(1);
         }
     }
 
-    private void lookAfter(long millis) {
-        long mine = ++looks;
+    private void scheduleReconcile(long millis) {
+        long generation = ++latestGeneration;
         node.later(
                 millis,
                 () -> {
-                    if (mine == looks) {
-                        node.fuse().step();
-                        lookAfter(keeper.look());
-                        node.world().witness().served(node, Objects.requireNonNull(told));
+                    if (generation == latestGeneration) {
+                        node.crashPoint().step();
+                        scheduleReconcile(controller.reconcile());
                         node.world()
-                                .witness()
-                                .named(
+                                .observer()
+                                .onServicesReconciled(node, Objects.requireNonNull(lastUpdate));
+                        node.world()
+                                .observer()
+                                .onDnsUpdated(
                                         node,
-                                        Objects.requireNonNull(told),
+                                        Objects.requireNonNull(lastUpdate),
                                         Objects.requireNonNull(facts));
                     }
                 });
@@ -97,24 +101,26 @@ final class SimServiceDriver {
 
     private void probe() {
         node.later(PROBE_MILLIS, this::probe);
-        var plan = Objects.requireNonNull(told).plan();
+        var plan = Objects.requireNonNull(lastUpdate).plan();
         var own = plan.ownAddress();
-        long now = node.clock().steadyMillis();
-        var peers = new HashMap<Subject, FlapDamping.Probed>();
+        long now = node.clock().monotonicMillis();
+        var peers = new HashMap<Subject, FlapDamping.ProbeResult>();
         for (var peer : plan.peers().values()) {
             if (own != null
-                    && node.world().packets().answers(node.number(), own, peer.address(), false)) {
-                proofs.answered(peer.address(), now);
+                    && node.world()
+                            .packetTracer()
+                            .wouldAnswer(node.number(), own, peer.address(), false)) {
+                probeHistory.answered(peer.address(), now);
             } else {
-                proofs.missed(peer.address(), now);
+                probeHistory.missed(peer.address(), now);
             }
             peers.put(
                     peer.peer(),
-                    new FlapDamping.Probed(proofs.of(peer.address(), now).health(), 0));
+                    new FlapDamping.ProbeResult(probeHistory.of(peer.address(), now).health(), 0));
         }
         if (!peers.equals(probed)) {
             probed = peers;
-            core.accept(new NodeInput.Probed(peers));
+            core.accept(new NodeInput.PeersProbed(peers));
         }
     }
 }

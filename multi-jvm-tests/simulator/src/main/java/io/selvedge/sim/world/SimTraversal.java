@@ -3,7 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.Traversal;
+import io.selvedge.node.paths.NatTraversal;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.IpsecResource;
@@ -13,18 +13,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates NAT traversal over the underlay: UDP hole punching and STUN binding requests. TCP encapsulation is not simulated.
+ * Simulates NAT traversal over the underlay: UDP hole punching and STUN binding requests. TCP
+ * encapsulation is not simulated.
  */
-final class SimTraversal implements Traversal {
+final class SimTraversal implements NatTraversal {
     private static final int STUN_PORT = 3478;
-    private static final int BYTES = 60;
+    private static final int PACKET_BYTES = 60;
 
     private final SimNode node;
-    private Consumer<StunResult> reflected = _ -> {};
-    private Set<IpAddress> askers = Set.of();
+    private Consumer<StunResult> listener = _ -> {};
+    private Set<IpAddress> stunClients = Set.of();
 
     /**
-     * A simulated STUN binding message: a request if {@code seen} is null, otherwise a response with the observed endpoint.
+     * A simulated STUN binding message: a request if {@code seen} is null, otherwise a response
+     * with the observed endpoint.
      */
     record Binding(@Nullable UdpEndpoint seen) {}
 
@@ -34,21 +36,21 @@ final class SimTraversal implements Traversal {
         this.node = node;
     }
 
-    SimTraversal telling(Consumer<StunResult> told) {
-        reflected = told;
+    SimTraversal withListener(Consumer<StunResult> newListener) {
+        listener = newListener;
         return this;
     }
 
     @Override
-    public void keep(NatTraversalActions errands) {
-        askers = errands.askers().keySet();
-        errands.punches()
+    public void apply(NatTraversalActions actions) {
+        stunClients = actions.stunClients().keySet();
+        actions.punches()
                 .forEach(to ->
                         send(
                                 IpsecResource.Connection.NAT_PORT,
                                 new UdpEndpoint(to.address(), to.port()),
                                 new Keepalive()));
-        errands.reflectors()
+        actions.stunServers()
                 .forEach(to ->
                         send(
                                 IpsecResource.Connection.NAT_PORT,
@@ -59,13 +61,13 @@ final class SimTraversal implements Traversal {
     void receive(UdpEndpoint from, Binding binding) {
         var seen = binding.seen();
         if (seen != null) {
-            reflected.accept(new StunResult(from.address(), seen.address(), seen.port()));
-        } else if (askers.contains(from.address())) {
+            listener.accept(new StunResult(from.address(), seen.address(), seen.port()));
+        } else if (stunClients.contains(from.address())) {
             send(STUN_PORT, from, new Binding(from));
         }
     }
 
-    private void send(int port, UdpEndpoint to, Object what) {
-        node.world().underlay().send(node.number(), port, to, BYTES, what);
+    private void send(int port, UdpEndpoint to, Object payload) {
+        node.world().underlay().send(node.number(), port, to, PACKET_BYTES, payload);
     }
 }

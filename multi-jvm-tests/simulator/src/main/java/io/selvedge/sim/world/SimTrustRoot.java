@@ -14,23 +14,24 @@ import io.selvedge.replication.record.Signer;
 import java.util.List;
 
 /**
- * The offline root key of a simulated fabric, its only authority, and the trust bundle that links them.
+ * The offline root key of a simulated fabric, its only authority, and the trust bundle that links
+ * them.
  */
 record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
-    private static final int ROOT = 10_000;
-    private static final int AUTHORITY = 10_001;
+    private static final int ROOT_KEY_NUMBER = 10_000;
+    private static final int AUTHORITY_KEY_NUMBER = 10_001;
 
-    static SimTrustRoot by(FakeSigner notary) {
-        var root = notary.signer(ROOT);
-        var authority = notary.signer(AUTHORITY);
-        var says =
+    static SimTrustRoot create(FakeSigner signatures) {
+        var root = signatures.signer(ROOT_KEY_NUMBER);
+        var authority = signatures.signer(AUTHORITY_KEY_NUMBER);
+        var payload =
                 new TrustBundle(
                         List.of(
                                 new Authority(
                                         authority.key(), new AuthorityConstraints.Everything())));
         var subject = new Subject(SimAuthority.CLUSTER, "trust");
-        var bundle = root.sign(subject, new Scope.Fabric(), new Version(1, 1), says);
-        notary.note(bundle);
+        var bundle = root.sign(subject, new Scope.Fabric(), new Version(1, 1), payload);
+        signatures.register(bundle);
         return new SimTrustRoot(root.key(), authority, bundle);
     }
 }

@@ -12,41 +12,41 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class TimerWheelTest {
-    private final TimerWheel calendar = new TimerWheel();
+    private final TimerWheel wheel = new TimerWheel();
 
     @Test
-    void everythingHappensInItsMillisecondAndInOrder() {
+    void firesEventsAtTheirMillisecondInInsertionOrder() {
         var random = new Random(1);
         var due = new ArrayList<List<Integer>>();
-        int entered = 0;
-        int happened = 0;
+        int scheduled = 0;
+        int fired = 0;
         for (int now = 0; now < 10_000; now++) {
             for (int i = 0; now < 7_000 && i < 3; i++) {
-                int at = now + 1 + random.nextInt(TimerWheel.SPAN - 1);
+                int at = now + 1 + random.nextInt(TimerWheel.SIZE_MILLIS - 1);
                 while (due.size() <= at) {
                     due.add(new ArrayList<>());
                 }
-                due.get(at).add(entered);
-                calendar.tick(at, entered++);
+                due.get(at).add(scheduled);
+                wheel.tick(at, scheduled++);
             }
-            var bucket = calendar.next();
+            var bucket = wheel.next();
             var nodes = new ArrayList<Integer>();
             for (int index = 0; index < bucket.count(); index++) {
                 nodes.add(bucket.to(index));
             }
-            happened += nodes.size();
+            fired += nodes.size();
             var expected = now + 1 < due.size() ? due.get(now + 1) : List.<Integer>of();
             assertThat(nodes).isEqualTo(expected);
         }
-        assertThat(happened).isEqualTo(entered).isEqualTo(21_000);
+        assertThat(fired).isEqualTo(scheduled).isEqualTo(21_000);
     }
 
     @Test
-    void anArrivalIsToldFromATick() {
+    void distinguishesMessageArrivalFromTick() {
         var message = new GossipMessage.Push(List.of());
-        calendar.arrival(1, 4, 5, 67, message);
-        calendar.tick(1, 6);
-        var bucket = calendar.next();
+        wheel.arrival(1, 4, 5, 67, message);
+        wheel.tick(1, 6);
+        var bucket = wheel.next();
         assertThat(bucket.message(0)).isSameAs(message);
         assertThat(List.of(bucket.from(0), bucket.to(0), bucket.size(0))).containsExactly(4, 5, 67);
         assertThat(bucket.message(1)).isNull();
@@ -54,10 +54,11 @@ class TimerWheelTest {
     }
 
     @Test
-    void neitherThePastNorTheFarFutureIsTaken() {
-        calendar.next();
-        assertThatThrownBy(() -> calendar.tick(1, 0)).hasMessage("at 1 ms, now is 1 ms");
-        assertThatThrownBy(() -> calendar.tick(1 + TimerWheel.SPAN, 0)).hasMessageContaining("at");
-        calendar.tick(TimerWheel.SPAN, 0);
+    void rejectsTimeInPastOrBeyondSpan() {
+        wheel.next();
+        assertThatThrownBy(() -> wheel.tick(1, 0)).hasMessage("at 1 ms, now is 1 ms");
+        assertThatThrownBy(() -> wheel.tick(1 + TimerWheel.SIZE_MILLIS, 0))
+                .hasMessageContaining("at");
+        wheel.tick(TimerWheel.SIZE_MILLIS, 0);
     }
 }

@@ -7,7 +7,7 @@ import static io.selvedge.node.settings.NodeSettings.required;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.node.settings.NodeSettings;
@@ -16,43 +16,48 @@ import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's settings, which only cloud nodes read. They are documented in {@code reference.conf}.
+ * The authority's settings, which only cloud nodes read. They are documented in {@code
+ * reference.conf}.
+ *
  * @param journal the location of the authority's journal
  * @param key the file with the authority's record signing key
- * @param folders the authority's directories, or null if this node does not read manifests
+ * @param directories the authority's directories, or null if this node does not read manifests
  */
 public record AuthoritySettings(
-        JournalSettings journal, Path key, @Nullable AuthorityFolders folders) {
+        JournalSettings journal, Path key, @Nullable AuthorityDirectories directories) {
     private static final String IN_CLUSTER = "in-cluster";
 
     /**
      * Extracts the authority's settings from the settings of a node.
-     * @throws IllegalArgumentException if a setting is missing or invalid; the message names the setting
+     *
+     * @throws IllegalArgumentException if a setting is missing or invalid; the message names the
+     *     setting
      */
     public static AuthoritySettings of(NodeSettings node) {
         var config = node.all();
         try {
-            var folders = config.hasPath("intent") ? folders(config) : null;
+            var directories = config.hasPath("intent") ? directories(config) : null;
             var journal =
                     JournalSettings.parse(
                             required(config, "authority.journal"),
                             config.getString("authority.password-file"),
                             node.dataDir());
-            return new AuthoritySettings(journal, key(node, folders), folders);
-        } catch (ConfigException wrong) {
-            throw new IllegalArgumentException("selvedge.node: " + wrong.getMessage(), wrong);
+            return new AuthoritySettings(journal, key(node, directories), directories);
+        } catch (ConfigException invalid) {
+            throw new IllegalArgumentException("selvedge.node: " + invalid.getMessage(), invalid);
         }
     }
 
-    private static AuthorityFolders folders(Config config) {
+    private static AuthorityDirectories directories(Config config) {
         var registrations = Path.of(required(config, "intent.registrations"));
         var state = Path.of(required(config, "intent.state"));
         var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
         if (cluster != null && config.hasPath("intent.folder")) {
             throw new IllegalArgumentException(
-                    "selvedge.node.intent sets both 'folder' and 'kubernetes';" + " remove one of them");
+                    "selvedge.node.intent sets both 'folder' and 'kubernetes';"
+                            + " remove one of them");
         }
-        return new AuthorityFolders(
+        return new AuthorityDirectories(
                 cluster == null ? Path.of(required(config, "intent.folder")) : state,
                 registrations,
                 state,
@@ -64,7 +69,8 @@ public record AuthoritySettings(
         double limit = config.getDouble("authority.removal-limit");
         if (!(limit >= 0 && limit <= 1)) {
             throw new IllegalArgumentException(
-                    ("invalid selvedge.node.authority.removal-limit %s: use a" + " fraction from 0 to 1")
+                    ("invalid selvedge.node.authority.removal-limit %s: use a"
+                                    + " fraction from 0 to 1")
                             .formatted(limit));
         }
         return new ClusterSource(
@@ -75,13 +81,13 @@ public record AuthoritySettings(
                 limit);
     }
 
-    private static Path key(NodeSettings node, @Nullable AuthorityFolders folders) {
+    private static Path key(NodeSettings node, @Nullable AuthorityDirectories directories) {
         var key = node.all().getString("authority.key");
         if (!key.isBlank()) {
             return Path.of(key);
         }
-        return folders == null
-                ? node.enrolment().resolve(AuthorityFolders.KEY_FILE)
-                : folders.key();
+        return directories == null
+                ? node.enrollment().resolve(AuthorityDirectories.KEY_FILE)
+                : directories.key();
     }
 }

@@ -11,12 +11,15 @@ import io.selvedge.replication.record.Signer;
 import java.util.List;
 
 /**
- * The offline root key, which signs the trust bundle that lists the fabric's authorities. No running node has this key.
+ * The offline root key, which signs the trust bundle that lists the fabric's authorities. No
+ * running node has this key.
+ *
  * @param signer signs with the root's private key
  */
 public record OfflineRoot(Signer signer, String cluster) {
     /**
-     * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number 1, and a higher number supersedes a lower one.
+     * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number
+     * 1, and a higher number supersedes a lower one.
      */
     public SignedRecord trust(long number, List<TrustBundle.Authority> authorities) {
         return signer.sign(

@@ -10,13 +10,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Loads an Ed25519 private key from a PKCS#8 PEM file (RFC 8410) as a record signer. The file must be accessible only to its owner.
+ * Loads an Ed25519 private key from a PKCS#8 PEM file (RFC 8410) as a record signer. The file must
+ * be accessible only to its owner.
  */
 public final class RecordKeyFile {
     private RecordKeyFile() {}
 
     /**
      * Loads a key file that the operator may not have installed yet.
+     *
      * @param ifMissing the advice to include in the error message if the file does not exist
      */
     public static RecordSigner read(Path file, String ifMissing) throws IOException {
@@ -31,7 +33,10 @@ public final class RecordKeyFile {
             var keys = RecordKeys.fromPem(SecretFile.text(file));
             return new RecordSigner(keys.privateKey(), keys.recordKey());
         } catch (IllegalArgumentException notAKey) {
-            throw new IOException(file + " does not contain an Ed25519 private key; replace it with a valid key file", notAKey);
+            throw new IOException(
+                    file
+                            + " does not contain an Ed25519 private key; replace it with a valid key file",
+                    notAKey);
         }
     }
 }

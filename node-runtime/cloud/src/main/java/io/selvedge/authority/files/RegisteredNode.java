@@ -20,7 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The registered and revoked keys of one node.
- * <p>The file format has these hexadecimal properties: {@code record-key} (32 bytes), {@code ike-key} (DER SubjectPublicKeyInfo), the optional {@code possession} (a proof of possession of both keys, bound to the authority), and {@code revoked} (the node's revoked record keys). Revoked keys remain the node's latest keys until the authority has published the revocation.
+ *
+ * <p>The file format has these hexadecimal properties: {@code record-key} (32 bytes), {@code
+ * ike-key} (DER SubjectPublicKeyInfo), the optional {@code possession} (a proof of possession of
+ * both keys, bound to the authority), and {@code revoked} (the node's revoked record keys). Revoked
+ * keys remain the node's latest keys until the authority has published the revocation.
+ *
  * @param keys the node's latest keys, or null if it has none or their revocation has been published
  */
 public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revoked) {
@@ -35,6 +40,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
 
     /**
      * Parses the output of {@link #text}.
+     *
      * @throws IllegalArgumentException if the text is invalid
      */
     static RegisteredNode parse(String text) throws IOException {
@@ -46,8 +52,8 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
                 revoked.add(RecordKey.ofHex(key.strip()));
             }
         }
-        boolean isBare = !revoked.isEmpty() && !properties.containsKey(RECORD_KEY);
-        return new RegisteredNode(isBare ? null : keys(properties), revoked);
+        boolean hasOnlyRevoked = !revoked.isEmpty() && !properties.containsKey(RECORD_KEY);
+        return new RegisteredNode(hasOnlyRevoked ? null : keys(properties), revoked);
     }
 
     String text() {
@@ -71,31 +77,26 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
         return text.toString();
     }
 
-    /**
-     * Returns the node's valid keys, or null if it has none or they are revoked.
-     */
-    public @Nullable NodeKeys standing() {
-        return isRevocationDue() ? null : keys;
+    /** Returns the node's valid keys, or null if it has none or they are revoked. */
+    public @Nullable NodeKeys validKeys() {
+        return isRevocationPending() ? null : keys;
     }
 
     /**
-     * Returns whether the latest keys are revoked but the authority has not published the revocation yet.
+     * Returns whether the latest keys are revoked but the authority has not published the
+     * revocation yet.
      */
-    public boolean isRevocationDue() {
+    public boolean isRevocationPending() {
         return keys != null && revoked.contains(keys.recordKey());
     }
 
-    /**
-     * Returns whether the node has revoked keys and no valid keys.
-     */
+    /** Returns whether the node has revoked keys and no valid keys. */
     boolean isRevoked() {
-        return standing() == null && !revoked.isEmpty();
+        return validKeys() == null && !revoked.isEmpty();
     }
 
-    /**
-     * Returns a copy in which the latest keys are marked as revoked.
-     */
-    public RegisteredNode withoutTrust() {
+    /** Returns a copy in which the latest keys are marked as revoked. */
+    public RegisteredNode withKeysRevoked() {
         if (keys == null) {
             return this;
         }
@@ -105,7 +106,8 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
     }
 
     /**
-     * Returns a copy without the latest keys, so that new keys can be registered. Call this after the authority has published the revocation.
+     * Returns a copy without the latest keys, so that new keys can be registered. Call this after
+     * the authority has published the revocation.
      */
     public RegisteredNode withoutKeys() {
         return new RegisteredNode(null, revoked);

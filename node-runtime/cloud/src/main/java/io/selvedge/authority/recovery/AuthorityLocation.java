@@ -3,16 +3,16 @@
 package io.selvedge.authority.recovery;
 
 import akka.actor.ActorSystem;
-import io.selvedge.actors.backup.BackupHead;
-import io.selvedge.actors.backup.Rows;
-import io.selvedge.actors.backup.SealedKey;
+import io.selvedge.actors.backup.BackupHeader;
+import io.selvedge.actors.backup.BackupRowSource;
+import io.selvedge.actors.backup.EncryptedKey;
+import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalModeCheck;
-import io.selvedge.actors.persistence.JournalRows;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.serialization.EventRows;
-import io.selvedge.actors.serialization.NewEpoch;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.actors.serialization.EventRowCodec;
+import io.selvedge.actors.serialization.NewEpochAppender;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.RecordKey;
 import io.selvedge.pki.RecordKeys;
@@ -28,122 +28,130 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files and journal of an authority on a cloud node. Used for backup, restore and rebuild, which run outside the node process.
+ * The files and journal of an authority on a cloud node. Used for backup, restore and rebuild,
+ * which run outside the node process.
+ *
  * @param node the name of the cloud node
  * @param root the public key of the offline root
- * @param enrolled the records that the node received when it enrolled
- * @param enrolment the file that stores those records
+ * @param enrollmentRecords the records that the node received when it enrolled
+ * @param recordsFile the file that stores those records
  * @param key the file with the authority's private signing key; it may be missing
  * @param dataDir the data directory of the node; it may be empty
- * @param folders the authority's directories, or null if this node does not read manifests
+ * @param directories the authority's directories, or null if this node does not read manifests
  */
 public record AuthorityLocation(
         String node,
         String cluster,
         RecordKey root,
-        List<SignedRecord> enrolled,
-        Path enrolment,
+        List<SignedRecord> enrollmentRecords,
+        Path recordsFile,
         JournalSettings journal,
         Path key,
         Path dataDir,
-        @Nullable AuthorityFolders folders) {
+        @Nullable AuthorityDirectories directories) {
     public AuthorityLocation {
-        enrolled = List.copyOf(enrolled);
+        enrollmentRecords = List.copyOf(enrollmentRecords);
     }
 
     /**
      * Writes a backup and returns its number of rows. The authority may be running.
-     * @param passphrase the passphrase that encrypts the {@link AuthoritySecrets} in the backup, or null to omit them
+     *
+     * @param passphrase the passphrase that encrypts the {@link AuthoritySecrets} in the backup, or
+     *     null to omit them
      */
     public long export(Path file, char @Nullable [] passphrase) throws IOException {
         if (Files.notExists(key)) {
             throw new IOException(
-                    "%s is missing; use --key to specify the authority's private key".formatted(key));
+                    "%s is missing; use --key to specify the authority's private key"
+                            .formatted(key));
         }
         var authority = RecordKeyFile.read(key).key();
-        var sealed =
+        var encrypted =
                 passphrase == null
                         ? null
-                        : SealedKey.seal(
+                        : EncryptedKey.encrypt(
                                 secrets().read(),
                                 passphrase,
                                 authority.bytes(),
                                 new SecureRandom());
-        var head = new BackupHead(cluster, root, authority, Instant.now(), sealed);
+        var head = new BackupHeader(cluster, root, authority, Instant.now(), encrypted);
         return new BackupFile(file)
                 .write(out -> {
                     try {
-                        JournalRows.export(journal, head, out);
-                    } catch (JournalException refused) {
-                        throw new IOException(refused.getMessage(), refused);
+                        JournalBackups.export(journal, head, out);
+                    } catch (JournalException failure) {
+                        throw new IOException(failure.getMessage(), failure);
                     }
                 });
     }
 
     /**
-     * Restores a backup into the empty journal, starts a new epoch and returns the number of rows written.
-     * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore only the journal
+     * Restores a backup into the empty journal, starts a new epoch and returns the number of rows
+     * written.
+     *
+     * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore
+     *     only the journal
      */
     public long restore(Path file, char @Nullable [] passphrase) throws IOException {
-        new BackupFile(file).check();
+        new BackupFile(file).verify();
         return new BackupFile(file)
                 .read(backup -> {
-                    var head = backup.head();
+                    var head = backup.header();
                     requireFabric(file, head);
                     if (passphrase == null) {
                         requireKey(file, head.authority());
                         if (Files.notExists(key)) {
                             throw new IOException(
-                                    ("cannot restore the authority because its key %s is" + " missing: %s, or copy the key to that path first")
+                                    ("cannot restore the authority because its key %s is"
+                                                    + " missing: %s, or copy the key to that path first")
                                             .formatted(
                                                     key,
                                                     head.key() == null
                                                             ? "import a backup that was created with --with-key"
                                                             : "add --with-key to restore the key from this backup"));
                         }
-                        return fillAbove(backup);
+                        return importWithNewEpoch(backup);
                     }
-                    secrets().put(open(file, head, passphrase));
-                    return fillAbove(backup);
+                    secrets().put(decryptKeys(file, head, passphrase));
+                    return importWithNewEpoch(backup);
                 });
     }
 
-    private long fillAbove(Rows backup) throws IOException {
-        var system = ActorSystem.create("import", EventRows.settings());
+    private long importWithNewEpoch(BackupRowSource backup) throws IOException {
+        var system = ActorSystem.create("import", EventRowCodec.settings());
         try {
-            return fill(new NewEpoch(backup, new EventRows(system), Instant.now()));
+            return importRows(
+                    new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
         } finally {
             system.terminate();
         }
     }
 
-    /**
-     * Writes the rows to the journal, which must be empty, and returns their number.
-     */
-    public long fill(Rows rows) throws IOException {
-        var alone = new JournalModeCheck(cluster, node, new TreeSet<>(List.of(node)));
+    /** Writes the rows to the journal, which must be empty, and returns their number. */
+    public long importRows(BackupRowSource rows) throws IOException {
+        var modeCheck = new JournalModeCheck(cluster, node, new TreeSet<>(List.of(node)));
         try {
-            return JournalRows.fill(journal, alone, rows);
-        } catch (JournalException refused) {
-            var what =
-                    refused.isInUse()
+            return JournalBackups.restore(journal, modeCheck, rows);
+        } catch (JournalException failure) {
+            var hint =
+                    failure.isInUse()
                             ? "stop the authority on all cloud nodes first, then try again: "
                             : "";
-            throw new IOException(what + refused.getMessage(), refused);
+            throw new IOException(hint + failure.getMessage(), failure);
         }
     }
 
-    /**
-     * Returns the authority's private keys, which cannot be recreated if they are lost.
-     */
+    /** Returns the authority's private keys, which cannot be recreated if they are lost. */
     public AuthoritySecrets secrets() {
-        return AuthoritySecrets.of(key, folders);
+        return AuthoritySecrets.of(key, directories);
     }
 
-    private void requireFabric(Path file, BackupHead head) throws IOException {
+    private void requireFabric(Path file, BackupHeader head) throws IOException {
         if (!head.root().equals(root) || !head.fabric().equals(cluster)) {
             throw new IOException(
-                    ("backup %s belongs to fabric %s with root key %.8s, but this" + " node belongs to fabric %s with root key %.8s; use a backup" + " and a node configuration from the same fabric")
+                    ("backup %s belongs to fabric %s with root key %.8s, but this"
+                                    + " node belongs to fabric %s with root key %.8s; use a backup"
+                                    + " and a node configuration from the same fabric")
                             .formatted(file, head.fabric(), head.root(), cluster, root));
         }
     }
@@ -151,29 +159,34 @@ public record AuthorityLocation(
     private void requireKey(Path file, RecordKey authority) throws IOException {
         if (Files.exists(key) && !RecordKeyFile.read(key).key().equals(authority)) {
             throw new IOException(
-                    ("backup %s belongs to authority %.8s, but %s contains the key" + " of authority %.8s; move that file away and restore the" + " matching key (with --with-key, if the backup includes it)")
+                    ("backup %s belongs to authority %.8s, but %s contains the key"
+                                    + " of authority %.8s; move that file away and restore the"
+                                    + " matching key (with --with-key, if the backup includes it)")
                             .formatted(file, authority, key, RecordKeyFile.read(key).key()));
         }
     }
 
-    private String open(Path file, BackupHead head, char[] passphrase) throws IOException {
+    private String decryptKeys(Path file, BackupHeader head, char[] passphrase) throws IOException {
         requireKey(file, head.authority());
         if (head.key() == null) {
             throw new IOException(
-                    ("backup %s contains no private key; copy the authority's key to" + " %s and import the backup without --with-key")
+                    ("backup %s contains no private key; copy the authority's key to"
+                                    + " %s and import the backup without --with-key")
                             .formatted(file, key));
         }
         var pem =
                 head.key()
-                        .open(passphrase, head.authority().bytes())
+                        .decrypt(passphrase, head.authority().bytes())
                         .map(bytes -> new String(bytes.toArray(), StandardCharsets.UTF_8))
                         .orElseThrow(() ->
                                 new IOException(
-                                        ("cannot decrypt the key in backup %s; enter the" + " passphrase that was used for the export")
+                                        ("cannot decrypt the key in backup %s; enter the"
+                                                        + " passphrase that was used for the export")
                                                 .formatted(file)));
         if (!RecordKeys.fromPem(pem.strip()).recordKey().equals(head.authority())) {
             throw new IOException(
-                    ("the private key in backup %s does not match the authority that" + " created the backup; use another backup")
+                    ("the private key in backup %s does not match the authority that"
+                                    + " created the backup; use another backup")
                             .formatted(file));
         }
         return pem;

@@ -5,11 +5,11 @@ package io.selvedge.authority.recovery;
 import akka.actor.ActorSystem;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.RebuiltJournal;
-import io.selvedge.actors.backup.Row;
-import io.selvedge.actors.backup.Rows;
-import io.selvedge.actors.serialization.EventRows;
-import io.selvedge.authority.Enrolment;
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.actors.backup.BackupRow;
+import io.selvedge.actors.backup.BackupRowSource;
+import io.selvedge.actors.serialization.EventRowCodec;
+import io.selvedge.authority.Enrollment;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.OfflineRoot;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.AuthorityConstraints;
@@ -49,46 +49,49 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds an authority whose journal, and possibly its key, is lost, from the signed records that nodes store on disk.
- * @param held the verified records of all writers
+ * Rebuilds an authority whose journal, and possibly its key, is lost, from the signed records that
+ * nodes store on disk.
+ *
+ * @param storedRecords the verified records of all writers
  */
-public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> held) {
-    private static final String RECORDS = "records";
+public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> storedRecords) {
+    private static final String RECORDS_DIR = "records";
 
     public AuthorityRebuilder {
-        held = List.copyOf(held);
+        storedRecords = List.copyOf(storedRecords);
     }
 
     /**
-     * Reads and verifies the records in the data directories of the given nodes. The nodes may be running.
+     * Reads and verifies the records in the data directories of the given nodes. The nodes may be
+     * running.
      */
-    public static AuthorityRebuilder read(AuthorityLocation place, Collection<Path> dataDirs)
+    public static AuthorityRebuilder read(AuthorityLocation location, Collection<Path> dataDirs)
             throws IOException {
         var verifier = new RecordVerifier();
-        var held = new ArrayList<>(place.enrolled());
+        var storedRecords = new ArrayList<>(location.enrollmentRecords());
         for (var dataDir : dataDirs) {
-            held.addAll(RecordFile.peek(dataDir.resolve(RECORDS), verifier));
+            storedRecords.addAll(RecordFile.peek(dataDir.resolve(RECORDS_DIR), verifier));
         }
-        held.removeIf(record -> !verifier.test(record));
-        return new AuthorityRebuilder(place, held);
+        storedRecords.removeIf(record -> !verifier.test(record));
+        return new AuthorityRebuilder(location, storedRecords);
     }
 
-    /**
-     * Reads and verifies the records that the authority's own cloud node stores.
-     */
-    public static AuthorityRebuilder read(AuthorityLocation place) throws IOException {
-        boolean hasRun = Files.isDirectory(place.dataDir().resolve(RECORDS));
-        return read(place, hasRun ? List.of(place.dataDir()) : List.of());
+    /** Reads and verifies the records that the authority's own cloud node stores. */
+    public static AuthorityRebuilder read(AuthorityLocation location) throws IOException {
+        boolean hasRun = Files.isDirectory(location.dataDir().resolve(RECORDS_DIR));
+        return read(location, hasRun ? List.of(location.dataDir()) : List.of());
     }
 
     /**
      * Reconstructs the journal in memory from the records.
-     * @param named the public key of the lost authority, or null to infer it from the trust bundle
+     *
+     * @param authorityKey the public key of the lost authority, or null to infer it from the trust
+     *     bundle
      */
-    public RebuiltJournal rebuild(@Nullable RecordKey named) throws IOException {
-        var authority = named == null ? authority() : named;
+    public RebuiltJournal rebuild(@Nullable RecordKey authorityKey) throws IOException {
+        var authority = authorityKey == null ? authority() : authorityKey;
         try {
-            return RebuiltJournal.of(place.cluster(), place.root(), authority, held);
+            return RebuiltJournal.of(location.cluster(), location.root(), authority, storedRecords);
         } catch (IllegalArgumentException incomplete) {
             throw new IOException(
                     incomplete.getMessage() + "; use --from with the data-dir of a connector",
@@ -97,32 +100,34 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * Fails unless nodes trust the local private key as an authority. Nodes would ignore all records signed with an untrusted key.
+     * Fails unless nodes trust the local private key as an authority. Nodes would ignore all
+     * records signed with an untrusted key.
      */
-    public void requireObeyedKey() throws IOException {
-        var key = RecordKeyFile.read(place.key()).key();
-        if (!rulers(view()).contains(key)) {
+    public void requireTrustedKey() throws IOException {
+        var key = RecordKeyFile.read(location.key()).key();
+        if (!activeAuthorities(view()).contains(key)) {
             throw new IOException(
-                    ("%s contains key %.8s, which nodes do not trust as an" + " authority. Replace it with the private key of %s or, if that" + " key is lost, move the file away and add --new-key and" + " --root-key FILE")
-                            .formatted(place.key(), key, shortened(rulers(view()))));
+                    ("%s contains key %.8s, which nodes do not trust as an"
+                                    + " authority. Replace it with the private key of %s or, if that"
+                                    + " key is lost, move the file away and add --new-key and"
+                                    + " --root-key FILE")
+                            .formatted(location.key(), key, shortened(activeAuthorities(view()))));
         }
     }
 
-    /**
-     * Returns the keys in the current grants, by node name.
-     */
+    /** Returns the keys in the current grants, by node name. */
     public SortedMap<String, NodeKeys> registered() throws IOException {
-        var authority = RecordKeyFile.read(place.key()).key();
+        var authority = RecordKeyFile.read(location.key()).key();
         var view = view();
         var registered = new TreeMap<String, NodeKeys>();
-        for (var said : SignedRecords.decoded(held)) {
-            var believed = view.grant(said.header().subject());
-            if (believed != null && believed.payload().equals(said.payload())) {
-                var grant = believed.payload();
+        for (var decoded : SignedRecords.decoded(storedRecords)) {
+            var trusted = view.grant(decoded.header().subject());
+            if (trusted != null && trusted.payload().equals(decoded.payload())) {
+                var grant = trusted.payload();
                 // A proof of possession is bound to one authority, so a proof for another authority
                 // is useless here.
-                boolean isOurs = said.header().writer().equals(authority);
-                var proof = isOurs ? grant.possession() : Bytes.EMPTY;
+                boolean sameAuthority = decoded.header().writer().equals(authority);
+                var proof = sameAuthority ? grant.possession() : Bytes.EMPTY;
                 registered.put(
                         grant.name(), new NodeKeys(grant.recordKey(), grant.ikeKey(), proof));
             }
@@ -131,46 +136,46 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * Returns the revoked keys by node name. Includes the keys of nodes that were deleted from the manifests, because deletion also revokes a node's keys.
+     * Returns the revoked keys by node name. Includes the keys of nodes that were deleted from the
+     * manifests, because deletion also revokes a node's keys.
      */
     public SortedMap<String, SortedSet<RecordKey>> revoked() {
         var view = view();
         var revoked = new TreeMap<String, SortedSet<RecordKey>>();
-        for (var said : SignedRecords.decoded(held)) {
-            if (said.payload() instanceof Revocation word
-                    && view.isAuthority(said.header().writer())
-                    && view.isRevoked(word.revoked())) {
-                word.node()
+        for (var decoded : SignedRecords.decoded(storedRecords)) {
+            if (decoded.payload() instanceof Revocation revocation
+                    && view.isAuthority(decoded.header().writer())
+                    && view.isRevoked(revocation.revoked())) {
+                revocation
+                        .node()
                         .ifPresent(name ->
                                 revoked.computeIfAbsent(name, _ -> new TreeSet<>())
-                                        .add(word.revoked()));
+                                        .add(revocation.revoked()));
             }
         }
         return revoked;
     }
 
-    /**
-     * Returns the latest trust bundle signed by the root.
-     */
+    /** Returns the latest trust bundle signed by the root. */
     public SignedRecord trust() throws IOException {
-        return held.stream()
+        return storedRecords.stream()
                 .filter(record -> record.header().type().equals(RecordType.TRUST_BUNDLE))
-                .filter(record -> record.header().writer().equals(place.root()))
+                .filter(record -> record.header().writer().equals(location.root()))
                 .max(Comparator.comparing(SignedRecord::version))
-                .orElseThrow(() -> new IOException("the records contain no trust bundle signed by the root key"));
+                .orElseThrow(() ->
+                        new IOException(
+                                "the records contain no trust bundle signed by the root key"));
     }
 
-    /**
-     * Writes the rebuilt events to the journal, which must be empty, and returns their number.
-     */
+    /** Writes the rebuilt events to the journal, which must be empty, and returns their number. */
     public long fill(RebuiltJournal rebuilt) throws IOException {
-        var system = ActorSystem.create("rebuild", EventRows.settings());
+        var system = ActorSystem.create("rebuild", EventRowCodec.settings());
         try {
             var rows =
-                    new EventRows(system)
+                    new EventRowCodec(system)
                             .rows(rebuilt.history(), Instant.now(), "rebuild")
                             .iterator();
-            return place.fill(rows(rows));
+            return location.importRows(rows(rows));
         } finally {
             system.terminate();
         }
@@ -178,151 +183,163 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
 
     /**
      * A new authority key that replaces a lost key.
-     * @param word the root-signed trust bundle that lists both the lost key and the new key
+     *
+     * @param revocation the root-signed trust bundle that lists both the lost key and the new key
      */
-    public record Successor(RecordKeys keys, SignedRecord word) {
+    public record Successor(RecordKeys keys, SignedRecord trustBundle) {
         public RecordKey key() {
             return keys.recordKey();
         }
     }
 
     /**
-     * Generates a new authority key, and signs a trust bundle that lists it in addition to the existing authorities. Writes nothing to disk.
+     * Generates a new authority key, and signs a trust bundle that lists it in addition to the
+     * existing authorities. Writes nothing to disk.
      */
-    public Successor succeed(RecordSigner root) throws IOException {
+    public Successor createSuccessor(RecordSigner root) throws IOException {
         requireRoot(root);
         var keys = RecordKeys.generate(new SecureRandom());
-        var authorities = new ArrayList<>(listed());
+        var authorities = new ArrayList<>(listedAuthorities());
         authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Everything()));
         long number = trust().version().sequence() + 1;
         return new Successor(
-                keys, new OfflineRoot(root, place.cluster()).trust(number, authorities));
+                keys, new OfflineRoot(root, location.cluster()).trust(number, authorities));
     }
 
     /**
-     * Saves the new key, and adds the new trust bundle to this node's enrollment records, from where the node distributes it. Returns a rebuilder that includes the new bundle.
+     * Saves the new key, and adds the new trust bundle to this node's enrollment records, from
+     * where the node distributes it. Returns a rebuilder that includes the new bundle.
      */
     public AuthorityRebuilder install(Successor successor) throws IOException {
-        var records = new ArrayList<>(RecordBundleFile.read(place.enrolment()));
+        var records = new ArrayList<>(RecordBundleFile.read(location.recordsFile()));
         records.removeIf(record -> record.header().type().equals(RecordType.TRUST_BUNDLE));
-        records.add(successor.word());
-        RecordBundleFile.write(place.enrolment(), records);
-        place.secrets().put(successor.keys().toPem());
-        var trust = place.key().resolveSibling(AuthorityFolders.TRUST_FILE);
+        records.add(successor.trustBundle());
+        RecordBundleFile.write(location.recordsFile(), records);
+        location.secrets().put(successor.keys().toPem());
+        var trust = location.key().resolveSibling(AuthorityDirectories.TRUST_FILE);
         if (Files.exists(trust)) {
-            RecordBundleFile.write(trust, List.of(successor.word()));
+            RecordBundleFile.write(trust, List.of(successor.trustBundle()));
         }
-        var now = new ArrayList<>(held);
-        now.add(successor.word());
-        return new AuthorityRebuilder(place, now);
+        var updated = new ArrayList<>(storedRecords);
+        updated.add(successor.trustBundle());
+        return new AuthorityRebuilder(location, updated);
     }
 
     /**
      * The revocation of an authority's key, with its consequences.
-     * @param word the root-signed revocation; revocations that the retired authority issued stay in effect
-     * @param lost the names of the nodes that have no grant from another authority
+     *
+     * @param revocation the root-signed revocation; revocations that the retired authority issued
+     *     stay in effect
+     * @param orphanedNodes the names of the nodes that have no grant from another authority
      * @param isLast whether no authority would be left to grant or revoke
      */
-    public record Retirement(SignedRecord word, SortedSet<String> lost, boolean isLast) {
+    public record Retirement(
+            SignedRecord revocation, SortedSet<String> orphanedNodes, boolean isLast) {
         public Retirement {
-            lost = new TreeSet<>(lost);
+            orphanedNodes = new TreeSet<>(orphanedNodes);
         }
     }
 
     /**
-     * Returns the key of the authority that the local private key replaced. Fails unless the root lists exactly one other authority.
+     * Returns the key of the authority that the local private key replaced. Fails unless the root
+     * lists exactly one other authority.
      */
-    public RecordKey replaced() throws IOException {
-        var own = RecordKeyFile.read(place.key()).key();
-        var others = rulers(view()).stream().filter(key -> !key.equals(own)).toList();
+    public RecordKey replacedAuthority() throws IOException {
+        var own = RecordKeyFile.read(location.key()).key();
+        var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
             throw new IOException(
-                    ("cannot determine the authority to retire: apart from the key" + " in %s, the root lists %d authorities %s; select one with" + " --authority")
-                            .formatted(place.key(), others.size(), others));
+                    ("cannot determine the authority to retire: apart from the key"
+                                    + " in %s, the root lists %d authorities %s; select one with"
+                                    + " --authority")
+                            .formatted(location.key(), others.size(), others));
         }
         return others.getFirst();
     }
 
-    /**
-     * Signs the revocation of an authority's key with the root key. Writes nothing to disk.
-     */
+    /** Signs the revocation of an authority's key with the root key. Writes nothing to disk. */
     public Retirement retire(RecordSigner root, RecordKey authority) throws IOException {
         requireRoot(root);
-        var now = view();
-        if (listed().stream().noneMatch(one -> one.key().equals(authority))) {
+        var before = view();
+        if (listedAuthorities().stream().noneMatch(one -> one.key().equals(authority))) {
             throw new IOException(
                     "key %.8s is not an authority of fabric %s; specify one of %s"
-                            .formatted(authority, place.cluster(), rulers(now)));
+                            .formatted(authority, location.cluster(), activeAuthorities(before)));
         }
-        var word =
+        var revocation =
                 root.sign(
-                        new Subject(place.cluster(), "key:" + authority.hex()),
+                        new Subject(location.cluster(), "key:" + authority.hex()),
                         new Scope.Fabric(),
                         new Version(1, 1),
                         new Revocation(authority, "this authority is replaced by another"));
-        var then = now.with(word);
-        var lost = new TreeSet<String>();
-        now.grants()
+        var after = before.with(revocation);
+        var orphanedNodes = new TreeSet<String>();
+        before.grants()
                 .forEach((node, grant) -> {
-                    if (then.grant(node) == null) {
-                        lost.add(grant.payload().name());
+                    if (after.grant(node) == null) {
+                        orphanedNodes.add(grant.payload().name());
                     }
                 });
-        return new Retirement(word, lost, rulers(then).isEmpty());
+        return new Retirement(revocation, orphanedNodes, activeAuthorities(after).isEmpty());
     }
 
     /**
-     * Adds the revocation to this node's enrollment records, from where the node distributes it. Also replaces the retired authority's records with those of the remaining authorities, because the node could not start without a valid grant.
+     * Adds the revocation to this node's enrollment records, from where the node distributes it.
+     * Also replaces the retired authority's records with those of the remaining authorities,
+     * because the node could not start without a valid grant.
      */
-    public void enrol(Retirement retirement) throws IOException {
-        var then = view().with(retirement.word());
-        var trusted = new ArrayList<>(held);
+    public void saveRetirement(Retirement retirement) throws IOException {
+        var after = view().with(retirement.revocation());
+        var trusted = new ArrayList<>(storedRecords);
         trusted.removeIf(record -> {
             var writer = record.header().writer();
-            return !then.isAuthority(writer) || then.isRevoked(writer);
+            return !after.isAuthority(writer) || after.isRevoked(writer);
         });
         var newest = SignedRecords.newest(trusted);
-        var records = new ArrayList<>(Enrolment.recordsFor(place.node(), newest));
+        var records = new ArrayList<>(Enrollment.recordsFor(location.node(), newest));
         newest.stream()
                 .filter(record -> record.header().type().equals(RecordType.REVOCATION))
-                .filter(record -> record.header().writer().equals(place.root()))
-                .filter(record -> !record.slot().equals(retirement.word().slot()))
+                .filter(record -> record.header().writer().equals(location.root()))
+                .filter(record -> !record.slot().equals(retirement.revocation().slot()))
                 .forEach(records::add);
-        records.add(retirement.word());
-        RecordBundleFile.write(place.enrolment(), records);
+        records.add(retirement.revocation());
+        RecordBundleFile.write(location.recordsFile(), records);
     }
 
     /**
-     * Infers the public key of the lost authority: the local key if it has published the fabric settings, otherwise the only candidate.
+     * Infers the public key of the lost authority: the local key if it has published the fabric
+     * settings, otherwise the only candidate.
      */
     private RecordKey authority() throws IOException {
-        var rulers = rulers(view());
+        var activeAuthorities = activeAuthorities(view());
         var writers =
-                SignedRecords.decoded(held).stream()
-                        .filter(said -> said.payload() instanceof FabricSettings)
-                        .map(said -> said.header().writer())
+                SignedRecords.decoded(storedRecords).stream()
+                        .filter(decoded -> decoded.payload() instanceof FabricSettings)
+                        .map(decoded -> decoded.header().writer())
                         .collect(Collectors.toSet());
-        var known = rulers.stream().filter(writers::contains).toList();
-        if (Files.exists(place.key())) {
-            var own = RecordKeyFile.read(place.key()).key();
+        var known = activeAuthorities.stream().filter(writers::contains).toList();
+        if (Files.exists(location.key())) {
+            var own = RecordKeyFile.read(location.key()).key();
             if (known.contains(own)) {
                 return own;
             }
         }
-        var candidates = known.isEmpty() ? rulers : known;
+        var candidates = known.isEmpty() ? activeAuthorities : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    ("cannot determine the lost authority: the root lists %d" + " candidates %s; select one with --authority")
+                    ("cannot determine the lost authority: the root lists %d"
+                                    + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();
     }
 
     /**
-     * Returns the keys of the unconstrained authorities that the root lists and that are not revoked.
+     * Returns the keys of the unconstrained authorities that the root lists and that are not
+     * revoked.
      */
-    private List<RecordKey> rulers(View view) throws IOException {
-        return listed().stream()
+    private List<RecordKey> activeAuthorities(View view) throws IOException {
+        return listedAuthorities().stream()
                 .filter(one -> one.limits() instanceof AuthorityConstraints.Everything)
                 .map(Authority::key)
                 .filter(key -> !view.isRevoked(key))
@@ -333,26 +350,27 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         return keys.stream().map("%.8s"::formatted).collect(Collectors.joining(" or "));
     }
 
-    private List<Authority> listed() throws IOException {
-        return trust().statement()
-                .map(said -> said.payload() instanceof TrustBundle bundle ? bundle : null)
+    private List<Authority> listedAuthorities() throws IOException {
+        return trust().decode()
+                .map(decoded -> decoded.payload() instanceof TrustBundle bundle ? bundle : null)
                 .map(TrustBundle::authorities)
                 .orElse(List.of());
     }
 
     private View view() {
-        return View.of(SignedRecords.decoded(held), place.root());
+        return View.of(SignedRecords.decoded(storedRecords), location.root());
     }
 
     private void requireRoot(RecordSigner root) throws IOException {
-        if (!root.key().equals(place.root())) {
+        if (!root.key().equals(location.root())) {
             throw new IOException(
-                    ("wrong root key: the given key is %.8s, but the root key of" + " this fabric is %.8s; specify the matching private key")
-                            .formatted(root.key(), place.root()));
+                    ("wrong root key: the given key is %.8s, but the root key of"
+                                    + " this fabric is %.8s; specify the matching private key")
+                            .formatted(root.key(), location.root()));
         }
     }
 
-    private static Rows rows(Iterator<Row> rows) {
+    private static BackupRowSource rows(Iterator<BackupRow> rows) {
         return () -> rows.hasNext() ? rows.next() : null;
     }
 }

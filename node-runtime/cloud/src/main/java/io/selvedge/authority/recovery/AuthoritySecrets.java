@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.recovery;
 
-import io.selvedge.authority.files.AuthorityFolders;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.file.SecretFile;
@@ -17,49 +17,50 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secrets of an authority that cannot be recreated: its record signing key and the CA for node certificates. They are serialized as concatenated PEM blocks.
- * @param files the signing key file, followed by the CA key and certificate files if this node has an authority directory
+ * The secrets of an authority that cannot be recreated: its record signing key and the CA for node
+ * certificates. They are serialized as concatenated PEM blocks.
+ *
+ * @param files the signing key file, followed by the CA key and certificate files if this node has
+ *     an authority directory
  */
 public record AuthoritySecrets(List<Path> files) {
-    private static final Pattern END = Pattern.compile("(?<=-----END [A-Z ]{1,30}-----\n)");
+    private static final Pattern PEM_BLOCK_END =
+            Pattern.compile("(?<=-----END [A-Z ]{1,30}-----\n)");
 
     public AuthoritySecrets {
         files = List.copyOf(files);
     }
 
-    static AuthoritySecrets of(Path key, @Nullable AuthorityFolders folders) {
+    static AuthoritySecrets of(Path key, @Nullable AuthorityDirectories directories) {
         return new AuthoritySecrets(
-                folders == null
+                directories == null
                         ? List.of(key)
                         : List.of(
                                 key,
-                                folders.state().resolve(AuthorityFolders.CA_KEY),
-                                folders.state().resolve(AuthorityFolders.CA_CERTIFICATE)));
+                                directories.state().resolve(AuthorityDirectories.CA_KEY),
+                                directories.state().resolve(AuthorityDirectories.CA_CERTIFICATE)));
     }
 
-    /**
-     * Returns whether the CA files exist in addition to the signing key.
-     */
-    public boolean areWhole() {
+    /** Returns whether the CA files exist in addition to the signing key. */
+    public boolean includesCa() {
         return files.size() > 1 && files.stream().allMatch(Files::exists);
     }
 
-    /**
-     * Returns all secrets as PEM text, or only the signing key if a CA file is missing.
-     */
+    /** Returns all secrets as PEM text, or only the signing key if a CA file is missing. */
     Bytes read() throws IOException {
         var text = new StringBuilder();
-        for (var file : areWhole() ? files : files.subList(0, 1)) {
+        for (var file : includesCa() ? files : files.subList(0, 1)) {
             text.append(text(file)).append('\n');
         }
         return Bytes.of(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Writes each PEM block to its file, which is readable only by its owner from the moment it is created. Fails if a file already exists with different content.
+     * Writes each PEM block to its file, which is readable only by its owner from the moment it is
+     * created. Fails if a file already exists with different content.
      */
     void put(String text) throws IOException {
-        var texts = END.splitAsStream(text).toList();
+        var texts = PEM_BLOCK_END.splitAsStream(text).toList();
         for (int i = 0; i < Math.min(texts.size(), files.size()); i++) {
             var file = files.get(i);
             if (Files.notExists(file)) {
@@ -70,15 +71,16 @@ public record AuthoritySecrets(List<Path> files) {
                 AtomicFile.writeSecret(file, texts.get(i));
             } else if (!text(file).equals(texts.get(i).strip())) {
                 throw new IOException(
-                        ("%s already contains a different key. Move the file away" + " or, if it is newer than the backup, omit --with-key")
+                        ("%s already contains a different key. Move the file away"
+                                        + " or, if it is newer than the backup, omit --with-key")
                                 .formatted(file));
             }
         }
     }
 
     private static String text(Path file) throws IOException {
-        return file.endsWith(AuthorityFolders.CA_CERTIFICATE)
-                ? BoundedFile.text(file, SecretFile.KEY_MAX).strip()
+        return file.endsWith(AuthorityDirectories.CA_CERTIFICATE)
+                ? BoundedFile.text(file, SecretFile.MAX_KEY_BYTES).strip()
                 : SecretFile.text(file);
     }
 }

@@ -18,48 +18,48 @@ import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
 
 /**
- * A journal backup file that only its owner can read. It is compressed with gzip if its name ends in {@code .gz}.
+ * A journal backup file that only its owner can read. It is compressed with gzip if its name ends
+ * in {@code .gz}.
  */
 record BackupFile(Path path) {
-    /**
-     * Writes the content of a backup to a stream.
-     */
+    /** Writes the content of a backup to a stream. */
     @FunctionalInterface
     interface Content {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /**
-     * A function that consumes an open backup.
-     */
+    /** A function that consumes an open backup. */
     @FunctionalInterface
-    interface Use<T> {
-        T of(BackupReader backup) throws IOException;
+    interface ReadAction<T> {
+        T apply(BackupReader backup) throws IOException;
     }
 
     /**
-     * Writes the backup to a temporary file, verifies it by reading it back, and then renames it atomically. Returns the number of rows.
+     * Writes the backup to a temporary file, verifies it by reading it back, and then renames it
+     * atomically. Returns the number of rows.
      */
     long write(Content content) throws IOException {
         if (Files.exists(path)) {
             throw new IOException(path + " already exists; specify a new file");
         }
-        var folder = Objects.requireNonNull(path.toAbsolutePath().getParent(), "the backup path has no parent directory");
-        var half = new BackupFile(folder.resolve("." + path.getFileName() + ".half" + suffix()));
+        var directory =
+                Objects.requireNonNull(
+                        path.toAbsolutePath().getParent(),
+                        "the backup path has no parent directory");
+        var temporary =
+                new BackupFile(directory.resolve("." + path.getFileName() + ".half" + suffix()));
         try {
-            half.writeOut(content);
-            long rows = half.check();
-            Files.move(half.path, path, StandardCopyOption.ATOMIC_MOVE);
+            temporary.writeOut(content);
+            long rows = temporary.verify();
+            Files.move(temporary.path, path, StandardCopyOption.ATOMIC_MOVE);
             return rows;
         } finally {
-            Files.deleteIfExists(half.path);
+            Files.deleteIfExists(temporary.path);
         }
     }
 
-    /**
-     * Verifies the backup by reading it to the end, and returns the number of rows.
-     */
-    long check() throws IOException {
+    /** Verifies the backup by reading it to the end, and returns the number of rows. */
+    long verify() throws IOException {
         return read(backup -> {
             long rows = 0;
             while (backup.next() != null) {
@@ -69,12 +69,13 @@ record BackupFile(Path path) {
         });
     }
 
-    <T> T read(Use<T> use) throws IOException {
+    <T> T read(ReadAction<T> action) throws IOException {
         try (var in = open()) {
-            return use.of(new BackupReader(path.toString(), in));
+            return action.apply(new BackupReader(path.toString(), in));
         } catch (ZipException noGzip) {
             throw new IOException(
-                    "%s is corrupt or not in gzip format; use another copy of the backup".formatted(path),
+                    "%s is corrupt or not in gzip format; use another copy of the backup"
+                            .formatted(path),
                     noGzip);
         }
     }

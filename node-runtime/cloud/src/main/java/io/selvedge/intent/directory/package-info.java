@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Reads intent from a directory of manifests. {@link
- * io.selvedge.intent.directory.FolderIntentSource} watches the directory for changes.
+ * io.selvedge.intent.directory.DirectoryIntentSource} watches the directory for changes.
  */
 @NullMarked
 package io.selvedge.intent.directory;

@@ -28,39 +28,35 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session with the Kubernetes API server, consisting of the watches and a heartbeat. All connections are closed together, because a broken watch cannot be distinguished from an idle one.
+ * One session with the Kubernetes API server, consisting of the watches and a heartbeat. All
+ * connections are closed together, because a broken watch cannot be distinguished from an idle one.
  */
 final class ApiSession implements AutoCloseable {
-    private static final long PAGE = 250;
+    private static final long PAGE_SIZE = 250;
 
     /**
-     * The number of heartbeats between checks whether a missing or forbidden kind has become available.
+     * The number of heartbeats between checks whether a missing or forbidden kind has become
+     * available.
      */
-    private static final int MISSING_BEATS = 10;
+    private static final int RECHECK_HEARTBEATS = 10;
 
     private final ClusterClient client;
     private final ObjectListener listener;
-    private final BlockingQueue<Heard> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
     private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
-    private long newest;
-    private @Nullable Thread heart;
-    private volatile @Nullable RuntimeException refusal;
+    private long latestVersion;
+    private @Nullable Thread heartbeatThread;
+    private volatile @Nullable RuntimeException heartbeatFailure;
 
-    /**
-     * An asynchronous event from a watch or from the heartbeat.
-     */
-    sealed interface Heard {
-        record News(IntentKind kind, WatchUpdate news) implements Heard {}
+    /** An asynchronous event from a watch or from the heartbeat. */
+    sealed interface SessionEvent {
+        record Updated(IntentKind kind, WatchUpdate update) implements SessionEvent {}
 
-        /**
-         * A watch has ended, as every watch eventually does. Updates may have been missed.
-         */
-        record Ended(WatcherException cause) implements Heard {}
+        /** A watch has ended, as every watch eventually does. Updates may have been missed. */
+        record WatchEnded(WatcherException cause) implements SessionEvent {}
 
-        /**
-         * The API server responded to a heartbeat with its latest resource version.
-         */
-        record Alive(long version) implements Heard {}
+        /** The API server responded to a heartbeat with its latest resource version. */
+        record Heartbeat(long version) implements SessionEvent {}
     }
 
     ApiSession(ApiAccess access, ObjectListener listener) throws IOException {
@@ -68,28 +64,29 @@ final class ApiSession implements AutoCloseable {
         client = new ClusterClient(access);
     }
 
-    BlockingQueue<Heard> heard() {
-        return heard;
+    BlockingQueue<SessionEvent> events() {
+        return events;
     }
 
-    /**
-     * Returns the exception that explains why no heartbeat has arrived.
-     */
-    RuntimeException silence() {
+    /** Returns the exception that explains why no heartbeat has arrived. */
+    RuntimeException timeoutCause() {
         return Objects.requireNonNullElseGet(
-                refusal, () -> new KubernetesClientException("the server is not responding"));
+                heartbeatFailure,
+                () -> new KubernetesClientException("the server is not responding"));
     }
 
     /**
-     * Lists all objects of a kind, and blocks until the list is complete. An optional kind that is not installed yields an empty list.
+     * Lists all objects of a kind, and blocks until the list is complete. An optional kind that is
+     * not installed yields an empty list.
      */
     WatchUpdate list(IntentKind kind) {
         var objects = new ArrayList<CachedObject>();
         try {
-            newest = client.list(kind, PAGE, object -> objects.add(served(kind, object)));
+            latestVersion =
+                    client.list(kind, PAGE_SIZE, object -> objects.add(toCached(kind, object)));
         } catch (KubernetesClientException failed) {
-            boolean isDenied = isForbidden(failed) && !kind.isVital();
-            if (!isDenied && !(isNotFound(failed) && kind.mayBeMissing())) {
+            boolean isDenied = isForbidden(failed) && !kind.isEssential();
+            if (!isDenied && !(isNotFound(failed) && kind.isOptional())) {
                 throw withCrdHint(kind, failed);
             }
             missing.add(kind);
@@ -97,49 +94,53 @@ final class ApiSession implements AutoCloseable {
                 return new WatchUpdate.Denied();
             }
         }
-        listener.listed(kind, objects.stream().map(CachedObject::name).collect(Collectors.toSet()));
-        return new WatchUpdate.Complete(newest, objects);
+        listener.onList(kind, objects.stream().map(CachedObject::name).collect(Collectors.toSet()));
+        return new WatchUpdate.Complete(latestVersion, objects);
     }
 
     /**
      * Starts the watches and the heartbeat.
-     * @param known returns the resource version from which to watch a kind
-     * @param beat the interval between heartbeat requests to the API server
+     *
+     * @param startVersion returns the resource version from which to watch a kind
+     * @param heartbeat the interval between heartbeat requests to the API server
      */
-    void listen(Set<IntentKind> kinds, ToLongFunction<IntentKind> known, Duration beat) {
+    void watch(Set<IntentKind> kinds, ToLongFunction<IntentKind> startVersion, Duration heartbeat) {
         for (var kind : kinds) {
             if (!missing.contains(kind)) {
                 client.watch(
                         kind,
-                        known.applyAsLong(kind),
+                        startVersion.applyAsLong(kind),
                         (action, object) -> onEvent(kind, action, object),
-                        cause -> heard.add(new Heard.Ended(cause)));
+                        cause -> events.add(new SessionEvent.WatchEnded(cause)));
             }
         }
-        heart = Thread.ofVirtual().name("kubernetes-heartbeat").start(() -> beat(beat));
+        heartbeatThread =
+                Thread.ofVirtual().name("kubernetes-heartbeat").start(() -> heartbeat(heartbeat));
     }
 
     @Override
     public void close() {
-        if (heart != null) {
-            heart.interrupt();
+        if (heartbeatThread != null) {
+            heartbeatThread.interrupt();
         }
         client.close();
     }
 
-    private void beat(Duration beat) {
+    private void heartbeat(Duration heartbeat) {
         try {
             for (int beats = 1; true; beats++) {
-                Thread.sleep(beat);
-                heard.add(new Heard.Alive(client.currentVersion(IntentKind.FABRIC)));
-                if (beats % MISSING_BEATS == 0 && missing.stream().anyMatch(this::isServed)) {
-                    heard.add(new Heard.Ended(new WatcherException("a resource kind has become available")));
+                Thread.sleep(heartbeat);
+                events.add(new SessionEvent.Heartbeat(client.currentVersion(IntentKind.FABRIC)));
+                if (beats % RECHECK_HEARTBEATS == 0 && missing.stream().anyMatch(this::isServed)) {
+                    events.add(
+                            new SessionEvent.WatchEnded(
+                                    new WatcherException("a resource kind has become available")));
                 }
             }
         } catch (RuntimeException failed) {
             // The intent source closes the session when the next heartbeats are missing.
-            refusal = withCrdHint(IntentKind.FABRIC, failed);
-        } catch (InterruptedException closed) {
+            heartbeatFailure = withCrdHint(IntentKind.FABRIC, failed);
+        } catch (InterruptedException interrupted) {
             // The session is closed, so no more heartbeats are needed.
         }
     }
@@ -168,20 +169,21 @@ final class ApiSession implements AutoCloseable {
     private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
         return failed instanceof KubernetesClientException error && isNotFound(error)
                 ? new KubernetesClientException(
-                        ("the resource type %s is not installed; run 'kubectl apply" + " -f deploy/chart/crds'")
+                        ("the resource type %s is not installed; run 'kubectl apply"
+                                        + " -f deploy/chart/crds'")
                                 .formatted(kind.fullName()),
                         failed)
                 : failed;
     }
 
-    private CachedObject served(IntentKind kind, GenericKubernetesResource object) {
+    private CachedObject toCached(IntentKind kind, GenericKubernetesResource object) {
         var name = name(kind, object);
-        var annotations = orNone(object.getMetadata().getAnnotations());
+        var annotations = orEmpty(object.getMetadata().getAnnotations());
         // Omit the UID: the fabric identifies nodes by name and key, and may have known them before
         // it read from Kubernetes.
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", object.getMetadata().getName());
-        metadata.put("labels", orNone(object.getMetadata().getLabels()));
+        metadata.put("labels", orEmpty(object.getMetadata().getLabels()));
         metadata.put("annotations", annotations);
         if (kind.isNamespaced()) {
             metadata.put("namespace", object.getMetadata().getNamespace());
@@ -193,12 +195,15 @@ final class ApiSession implements AutoCloseable {
             manifest.put("status", Map.of("addresses", addresses));
         }
         manifest.put("apiVersion", kind.apiVersion());
-        manifest.put("kind", kind.title());
+        manifest.put("kind", kind.kindName());
         manifest.put("metadata", metadata);
         var declared = ManifestReader.read(kind.plural() + "/" + name, manifest);
-        listener.saw(kind, object, declared);
+        listener.onUpdate(kind, object, declared);
         return new CachedObject(
-                name, version(object), declared, annotations.getOrDefault(IntentCache.CONFIRM, ""));
+                name,
+                version(object),
+                declared,
+                annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, ""));
     }
 
     private static String name(IntentKind kind, GenericKubernetesResource object) {
@@ -212,25 +217,25 @@ final class ApiSession implements AutoCloseable {
         return Long.parseLong(object.getMetadata().getResourceVersion());
     }
 
-    private static Map<String, String> orNone(@Nullable Map<String, String> texts) {
+    private static Map<String, String> orEmpty(@Nullable Map<String, String> texts) {
         return texts == null ? Map.of() : texts;
     }
 
     private void onEvent(IntentKind kind, Watcher.Action action, GenericKubernetesResource object) {
         var update =
                 switch (action) {
-                    case ADDED, MODIFIED -> new WatchUpdate.Changed(served(kind, object));
+                    case ADDED, MODIFIED -> new WatchUpdate.Changed(toCached(kind, object));
                     case DELETED -> {
                         var name = name(kind, object);
-                        listener.gone(kind, name);
+                        listener.onDelete(kind, name);
                         yield new WatchUpdate.Deleted(name, version(object));
                     }
-                    case BOOKMARK -> new WatchUpdate.AsOf(version(object));
+                    case BOOKMARK -> new WatchUpdate.Bookmark(version(object));
                     // The client closes the watch after an error and reports the cause to onClose.
                     case ERROR -> null;
                 };
         if (update != null) {
-            heard.add(new Heard.News(kind, update));
+            events.add(new SessionEvent.Updated(kind, update));
         }
     }
 }

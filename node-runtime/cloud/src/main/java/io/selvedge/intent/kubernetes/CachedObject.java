@@ -2,12 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 
 /**
  * A Kubernetes object as received from the API server.
+ *
  * @param version the object's resource version, which increases with every change to any object
  * @param declared the object's content, parsed like a manifest
- * @param confirmed the value of the {@code selvedge.io/confirm-removal} annotation; empty if it is absent
+ * @param confirmation the value of the {@code selvedge.io/confirm-removal} annotation; empty if it
+ *     is absent
  */
-record CachedObject(String name, long version, Declared.Whole declared, String confirmed) {}
+record CachedObject(
+        String name, long version, DeclaredObjects.Snapshot declared, String confirmation) {}

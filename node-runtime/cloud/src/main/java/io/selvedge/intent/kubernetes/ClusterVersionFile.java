@@ -11,15 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the API server's resource version as of the last list that was fully accepted. It reveals whether the cluster was restored from a backup while this node was not watching.
+ * Stores the API server's resource version as of the last list that was fully accepted. It reveals
+ * whether the cluster was restored from a backup while this node was not watching.
  */
 public record ClusterVersionFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionFile.class);
     private static final int LENGTH_MAX = 32;
 
-    /**
-     * Returns the stored resource version, or 0 if it is unknown.
-     */
+    /** Returns the stored resource version, or 0 if it is unknown. */
     long read() {
         try {
             return Files.exists(path)
@@ -32,7 +31,8 @@ public record ClusterVersionFile(Path path) {
     }
 
     /**
-     * Stores the resource version. A failure such as a full disk is only logged, because the intent is valid without this file.
+     * Stores the resource version. A failure such as a full disk is only logged, because the intent
+     * is valid without this file.
      */
     void write(long version) {
         try {

@@ -3,11 +3,11 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.kubernetes.ObjectCache.Doubt;
+import io.selvedge.intent.kubernetes.ObjectCache.Anomaly;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,213 +25,229 @@ import java.util.function.Supplier;
 
 /**
  * Builds the desired state from all updates that the Kubernetes API server has sent so far.
- * <p>A suspicious deletion, reappearance or rollback of an object is rejected, so the object retains its last good state. The change takes effect once a user annotates a Fabric with the confirmation code of the pending changes. Not thread-safe.
+ *
+ * <p>A suspicious deletion, reappearance or rollback of an object is rejected, so the object
+ * retains its last good state. The change takes effect once a user annotates a Fabric with the
+ * confirmation code of the pending changes. Not thread-safe.
  */
 final class IntentCache {
-    /**
-     * The Fabric annotation with which users confirm changes that look like a mistake.
-     */
-    static final String CONFIRM = "selvedge.io/confirm-removal";
+    /** The Fabric annotation with which users confirm changes that look like a mistake. */
+    static final String CONFIRM_ANNOTATION = "selvedge.io/confirm-removal";
 
-    private static final int NAMED = 5;
+    private static final int MAX_LISTED_NAMES = 5;
 
     private final Map<IntentKind, ObjectCache> kinds = new EnumMap<>(IntentKind.class);
-    private final Set<IntentKind> complete = new HashSet<>();
+    private final Set<IntentKind> listed = new HashSet<>();
     private final Set<IntentKind> denied = EnumSet.noneOf(IntentKind.class);
-    private String confirmed = "";
+    private String confirmation = "";
 
     /**
      * Creates the cache.
-     * @param asked the kinds that are listed and watched
+     *
+     * @param watchedKinds the kinds that are listed and watched
      * @param before the accepted objects, as stored by the previous run of this process
      * @param previousVersion the API server's resource version at that time; 0 if unknown
      */
     IntentCache(
-            Set<IntentKind> asked,
+            Set<IntentKind> watchedKinds,
             Collection<Declaration> before,
-            long former,
+            long previousVersion,
             Supplier<RemovalLimit> limit) {
-        for (var kind : asked) {
-            var begin = kind.title() + " ";
+        for (var kind : watchedKinds) {
+            var prefix = kind.kindName() + " ";
             var objects = new HashMap<String, Declaration>();
             before.stream()
-                    .filter(each -> each.title().startsWith(begin))
-                    .forEach(each -> objects.put(each.title().substring(begin.length()), each));
+                    .filter(each -> each.title().startsWith(prefix))
+                    .forEach(each -> objects.put(each.title().substring(prefix.length()), each));
             kinds.put(
                     kind,
                     new ObjectCache(
                             objects,
-                            former,
-                            kind.comesAndGoes() ? RemovalLimit.none() : limit.get()));
+                            previousVersion,
+                            kind.hasHighChurn() ? RemovalLimit.none() : limit.get()));
         }
     }
 
-    /**
-     * Returns the resource version up to which all objects of a kind are known.
-     */
+    /** Returns the resource version up to which all objects of a kind are known. */
     long version(IntentKind kind) {
         return of(kind).version();
     }
 
-    void take(IntentKind kind, WatchUpdate news, Instant now) {
+    void apply(IntentKind kind, WatchUpdate update, Instant now) {
         // Objects of a high-churn kind never all disappear at once, so ignore an empty list.
         // IPAMBlocks do when Calico is removed, which a user can confirm.
-        if (kind.comesAndGoes()
+        if (kind.hasHighChurn()
                 && kind != IntentKind.BLOCK
-                && news instanceof WatchUpdate.Complete(var version, var all)
+                && update instanceof WatchUpdate.Complete(var version, var all)
                 && all.isEmpty()) {
             of(kind).ignoreUpTo(version);
         } else {
-            of(kind).take(news, now);
+            of(kind).apply(update, now);
         }
-        switch (news) {
+        switch (update) {
             case WatchUpdate.Denied _ -> {
-                complete.add(kind);
+                listed.add(kind);
                 denied.add(kind);
             }
             case WatchUpdate.Complete(_, var objects) -> {
-                complete.add(kind);
+                listed.add(kind);
                 denied.remove(kind);
-                objects.forEach(this::hear);
+                objects.forEach(this::readConfirmation);
             }
-            case WatchUpdate.Changed(var object) -> hear(object);
-            case WatchUpdate.Deleted _, WatchUpdate.AsOf _ -> {}
+            case WatchUpdate.Changed(var object) -> readConfirmation(object);
+            case WatchUpdate.Deleted _, WatchUpdate.Bookmark _ -> {}
         }
-        heed();
+        applyConfirmation();
     }
 
     /**
-     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no deletions are pending.
+     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no
+     * deletions are pending.
      */
     Instant due() {
         return Collections.min(kinds.values().stream().map(ObjectCache::due).toList());
     }
 
     /**
-     * Evaluates the pending deletions as a batch, because many deletions in quick succession may also be a mistake.
+     * Evaluates the pending deletions as a batch, because many deletions in quick succession may
+     * also be a mistake.
      */
     void settle(Instant now) {
-        kinds.values().forEach(known -> known.settle(now));
-        heed();
+        kinds.values().forEach(cache -> cache.settle(now));
+        applyConfirmation();
     }
 
-    private void heed() {
-        if (!confirmed.isEmpty() && confirmed.equals(number())) {
+    private void applyConfirmation() {
+        if (!confirmation.isEmpty() && confirmation.equals(confirmationCode())) {
             kinds.values().forEach(ObjectCache::confirm);
         }
     }
 
-    private void hear(CachedObject object) {
-        if (!object.confirmed().isEmpty()) {
-            confirmed = object.confirmed();
+    private void readConfirmation(CachedObject object) {
+        if (!object.confirmation().isEmpty()) {
+            confirmation = object.confirmation();
         }
     }
 
     /**
-     * Returns the declarations and rejections of all objects, or {@link Declared.Unreadable} until every kind has been listed.
+     * Returns the declarations and rejections of all objects, or {@link DeclaredObjects.Unreadable}
+     * until every kind has been listed.
      */
-    Declared declared() {
-        if (complete.size() < kinds.size()) {
-            return new Declared.Unreadable("not all resource kinds have been listed from the API server yet");
+    DeclaredObjects declared() {
+        if (listed.size() < kinds.size()) {
+            return new DeclaredObjects.Unreadable(
+                    "not all resource kinds have been listed from the API server yet");
         }
         var declarations = new ArrayList<Declaration>();
         var rejections = new ArrayList<Rejection>();
-        kinds.forEach((kind, known) -> {
-            for (var object : known.objects().values()) {
-                if (object.doubt() == null && object.declared() != null) {
+        kinds.forEach((kind, cache) -> {
+            for (var object : cache.objects().values()) {
+                if (object.anomaly() == null && object.declared() != null) {
                     declarations.addAll(object.declared().declarations());
                     rejections.addAll(object.declared().rejections());
                 }
             }
-            for (var doubt : Doubt.values()) {
-                rejections.addAll(doubted(kind, doubt));
+            for (var anomaly : Anomaly.values()) {
+                rejections.addAll(rejectionsFor(kind, anomaly));
             }
         });
         denied.forEach(kind -> rejections.add(denied(kind)));
-        return new Declared.Whole(declarations, rejections);
+        return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 
     private static Rejection denied(IntentKind kind) {
         return new Rejection(
-                Declaration.key(kind.title(), ""),
+                Declaration.key(kind.kindName(), ""),
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
-                                ("no permission to list and watch %s, so their last" + " known state remains in effect")
+                                ("no permission to list and watch %s, so their last"
+                                                + " known state remains in effect")
                                         .formatted(kind.fullName()),
-                                "run 'kubectl apply -f deploy/chart/rbac' to grant" + " the permission"));
+                                "run 'kubectl apply -f deploy/chart/rbac' to grant"
+                                        + " the permission"));
     }
 
     /**
-     * Rejects all objects of a kind that have the given anomaly. They share one error, because the cause and the fix are the same.
+     * Rejects all objects of a kind that have the given anomaly. They share one error, because the
+     * cause and the fix are the same.
      */
-    private List<Rejection> doubted(IntentKind kind, Doubt doubt) {
+    private List<Rejection> rejectionsFor(IntentKind kind, Anomaly anomaly) {
         var objects = of(kind).objects();
         var names =
                 objects.entrySet().stream()
-                        .filter(each -> each.getValue().doubt() == doubt)
+                        .filter(each -> each.getValue().anomaly() == anomaly)
                         .map(Map.Entry::getKey)
                         .toList();
         if (names.isEmpty()) {
             return List.of();
         }
-        var some = String.join(", ", names.subList(0, Math.min(NAMED, names.size())));
+        var firstNames =
+                String.join(", ", names.subList(0, Math.min(MAX_LISTED_NAMES, names.size())));
         var list =
-                names.size() <= NAMED
-                        ? some
-                        : some + " and %d more".formatted(names.size() - NAMED);
+                names.size() <= MAX_LISTED_NAMES
+                        ? firstNames
+                        : firstNames + " and %d more".formatted(names.size() - MAX_LISTED_NAMES);
         var problem =
-                switch (doubt) {
-                    case GONE_AT_ONCE ->
-                            ("%d of %d objects were deleted at once, so their last" + " known state remains in effect: %s")
+                switch (anomaly) {
+                    case MASS_DELETION ->
+                            ("%d of %d objects were deleted at once, so their last"
+                                            + " known state remains in effect: %s")
                                     .formatted(names.size(), objects.size(), list);
-                    case WENT_BACK ->
-                            "the API server has lost changes, as after a restore" + " from backup, so the last known state of these objects" + " remains in effect: " + list;
-                    case CAME_BACK ->
-                            "unexpected objects appeared on the API server, as" + " after a restore from backup, and are ignored: " + list;
+                    case ROLLED_BACK ->
+                            "the API server has lost changes, as after a restore"
+                                    + " from backup, so the last known state of these objects"
+                                    + " remains in effect: "
+                                    + list;
+                    case REAPPEARED ->
+                            "unexpected objects appeared on the API server, as"
+                                    + " after a restore from backup, and are ignored: "
+                                    + list;
                 };
-        var remedy = doubt == Doubt.CAME_BACK ? "delete them" : "recreate them";
+        var remedy = anomaly == Anomaly.REAPPEARED ? "delete them" : "recreate them";
         var error =
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
                                 problem,
                                 "%s, or confirm with 'kubectl annotate --overwrite fabrics --all %s=%s'"
-                                        .formatted(remedy, CONFIRM, number()));
+                                        .formatted(remedy, CONFIRM_ANNOTATION, confirmationCode()));
         return names.stream()
-                .map(name -> new Rejection(Declaration.key(kind.title(), name), error))
+                .map(name -> new Rejection(Declaration.key(kind.kindName(), name), error))
                 .toList();
     }
 
-    /**
-     * Returns whether no change is waiting for confirmation.
-     */
-    boolean isCertain() {
-        return number().isEmpty();
+    /** Returns whether no change is waiting for confirmation. */
+    boolean isFullyAccepted() {
+        return confirmationCode().isEmpty();
     }
 
     /**
-     * Returns the confirmation code that identifies the current set of suspicious changes, or an empty string if there are none. High-churn objects contribute only their kind and list version, because the code would otherwise change before a user could enter it.
+     * Returns the confirmation code that identifies the current set of suspicious changes, or an
+     * empty string if there are none. High-churn objects contribute only their kind and list
+     * version, because the code would otherwise change before a user could enter it.
      */
-    private String number() {
-        var doubts = new TreeSet<String>();
-        kinds.forEach((kind, known) ->
-                known.objects()
+    private String confirmationCode() {
+        var anomalies = new TreeSet<String>();
+        kinds.forEach((kind, cache) ->
+                cache.objects()
                         .forEach((name, object) -> {
-                            if (object.doubt() != null) {
-                                doubts.add(
-                                        kind.comesAndGoes()
-                                                ? kind + " " + known.doubtedAt()
+                            if (object.anomaly() != null) {
+                                anomalies.add(
+                                        kind.hasHighChurn()
+                                                ? kind + " " + cache.anomalyVersion()
                                                 : "%s %s %d"
                                                         .formatted(kind, name, object.version()));
                             }
                         }));
-        return doubts.isEmpty() ? "" : HexFormat.of().toHexDigits(doubts.toString().hashCode());
+        return anomalies.isEmpty()
+                ? ""
+                : HexFormat.of().toHexDigits(anomalies.toString().hashCode());
     }
 
     private ObjectCache of(IntentKind kind) {
-        var known = kinds.get(kind);
-        if (known == null) {
+        var cache = kinds.get(kind);
+        if (cache == null) {
             throw new AssertionError(kind);
         }
-        return known;
+        return cache;
     }
 }

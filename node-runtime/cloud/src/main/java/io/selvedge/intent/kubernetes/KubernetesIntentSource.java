@@ -4,13 +4,13 @@ package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.kubernetes.ApiSession.Heard;
+import io.selvedge.intent.kubernetes.ApiSession.SessionEvent;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.model.Backoff;
-import io.selvedge.node.status.SteadyClock;
+import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,65 +23,74 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link IntentSource} that lists and then watches objects on a Kubernetes API server. The listener is called on a dedicated thread.
- * <p>A broken watch gives no notification, so a heartbeat request is sent every few seconds over the same connection. If the server stops responding or a watch ends, a new session lists all objects again and compares them with the cache.
+ * An {@link IntentSource} that lists and then watches objects on a Kubernetes API server. The
+ * listener is called on a dedicated thread.
+ *
+ * <p>A broken watch gives no notification, so a heartbeat request is sent every few seconds over
+ * the same connection. If the server stops responding or a watch ends, a new session lists all
+ * objects again and compares them with the cache.
  */
 public final class KubernetesIntentSource implements IntentSource {
-    private static final Duration BEAT = Duration.ofSeconds(3);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
     /**
-     * The time that the API server may take to respond to a heartbeat. It is generous, because listing everything again would only add load to a slow server.
+     * The time that the API server may take to respond to a heartbeat. It is generous, because
+     * listing everything again would only add load to a slow server.
      */
-    private static final Duration ANSWER = Duration.ofSeconds(15);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
-    private static final Duration SILENT = BEAT.plus(ANSWER);
+    private static final Duration SESSION_TIMEOUT = HEARTBEAT_INTERVAL.plus(RESPONSE_TIMEOUT);
 
     /**
-     * Outages shorter than this are not reported, because dropped connections and server restarts are normal.
+     * Outages shorter than this are not reported, because dropped connections and server restarts
+     * are normal.
      */
-    private static final Duration BLIP = Duration.ofSeconds(6);
+    private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(6);
 
     private final ApiAccess access;
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
     private final ClusterVersionFile versionFile;
-    private final IntentCache known;
+    private final IntentCache cache;
     private @Nullable Thread thread;
     private volatile boolean closing;
     private Backoff backoff = Backoff.between(Duration.ofMillis(250), Duration.ofSeconds(5));
-    private Instant alive = now(); // on the monotonic clock
-    private @Nullable Instant heardAt;
-    private long newest;
-    private @Nullable Declared told;
+    private Instant lastContact = now(); // on the monotonic clock
+    private @Nullable Instant lastContactTime;
+    private long latestVersion;
+    private @Nullable DeclaredObjects lastPublished;
 
     /**
      * Creates the source without connecting to the API server.
+     *
      * @param kinds the kinds to list and watch
      * @param before the currently accepted objects, which are used to detect suspicious deletions
-     * @param versionFile the last known resource version, which is used to detect a restore from backup; the file need not exist
-     * @param part the fraction of objects, from 0 to 1, that may be deleted at once without confirmation
+     * @param versionFile the last known resource version, which is used to detect a restore from
+     *     backup; the file need not exist
+     * @param maxRemovalFraction the fraction of objects, from 0 to 1, that may be deleted at once
+     *     without confirmation
      */
     public KubernetesIntentSource(
             ApiAccess access,
             Set<IntentKind> kinds,
             Collection<Declaration> before,
             ClusterVersionFile versionFile,
-            double part,
+            double maxRemovalFraction,
             ObjectListener objects) {
         this.access = access;
         this.kinds = kinds;
         this.objects = objects;
         this.versionFile = versionFile;
-        this.known =
+        this.cache =
                 new IntentCache(
                         kinds,
                         before,
                         versionFile.read(),
-                        () -> new RemovalLimit(part, Duration.ofMinutes(1)));
+                        () -> new RemovalLimit(maxRemovalFraction, Duration.ofMinutes(1)));
     }
 
     @Override
-    public void start(Consumer<Declared> listener) {
+    public void start(Consumer<DeclaredObjects> listener) {
         if (thread != null) {
             throw new IllegalStateException("the intent source has already been started");
         }
@@ -89,7 +98,8 @@ public final class KubernetesIntentSource implements IntentSource {
     }
 
     /**
-     * Stops the source and waits for a running listener call to finish, unless the listener itself is the caller.
+     * Stops the source and waits for a running listener call to finish, unless the listener itself
+     * is the caller.
      */
     @Override
     public void close() {
@@ -98,117 +108,118 @@ public final class KubernetesIntentSource implements IntentSource {
             thread.interrupt();
             try {
                 thread.join();
-            } catch (InterruptedException asked) {
+            } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    private void run(Consumer<Declared> listener) {
+    private void run(Consumer<DeclaredObjects> listener) {
         do {
             try (var session = new ApiSession(access, objects)) {
                 follow(session, listener);
-            } catch (InterruptedException asked) {
+            } catch (InterruptedException interrupted) {
                 return;
             } catch (IOException
                     | RuntimeException
                     | StackOverflowError
                     | OutOfMemoryError failed) {
-                if (heardAt == null || now().isAfter(alive.plus(BLIP))) {
-                    tell(trouble(failed), listener);
+                if (lastContactTime == null
+                        || now().isAfter(lastContact.plus(REPORT_ERRORS_AFTER))) {
+                    publish(unreadable(failed), listener);
                 }
             }
-        } while (!closing && pause());
+        } while (!closing && backOff());
     }
 
-    /**
-     * Lists and watches all kinds until the session fails or the source is closed.
-     */
-    private void follow(ApiSession session, Consumer<Declared> listener)
+    /** Lists and watches all kinds until the session fails or the source is closed. */
+    private void follow(ApiSession session, Consumer<DeclaredObjects> listener)
             throws InterruptedException {
         for (var kind : kinds) {
-            var news = session.list(kind);
-            known.take(kind, news, now());
-            if (news instanceof WatchUpdate.Complete all) {
-                newest = all.version();
+            var update = session.list(kind);
+            cache.apply(kind, update, now());
+            if (update instanceof WatchUpdate.Complete all) {
+                latestVersion = all.version();
             }
         }
-        isAlive();
-        tell(known.declared(), listener);
-        if (known.isCertain()) {
-            versionFile.write(newest);
+        recordContact();
+        publish(cache.declared(), listener);
+        if (cache.isFullyAccepted()) {
+            versionFile.write(latestVersion);
         }
-        session.listen(kinds, known::version, BEAT);
+        session.watch(kinds, cache::version, HEARTBEAT_INTERVAL);
         while (!closing) {
-            var silent = alive.plus(SILENT);
-            var next = known.due().isBefore(silent) ? known.due() : silent;
+            var deadline = lastContact.plus(SESSION_TIMEOUT);
+            var next = cache.due().isBefore(deadline) ? cache.due() : deadline;
             var left = Duration.between(now(), next);
-            var heard = session.heard().poll(left.toNanos(), TimeUnit.NANOSECONDS);
-            if (heard == null && !now().isBefore(silent)) {
-                throw session.silence();
+            var event = session.events().poll(left.toNanos(), TimeUnit.NANOSECONDS);
+            if (event == null && !now().isBefore(deadline)) {
+                throw session.timeoutCause();
             }
-            while (heard != null) {
-                take(heard);
-                heard = session.heard().poll();
+            while (event != null) {
+                handle(event);
+                event = session.events().poll();
             }
-            known.settle(now());
-            tell(known.declared(), listener);
+            cache.settle(now());
+            publish(cache.declared(), listener);
         }
     }
 
-    private void take(Heard heard) {
-        switch (heard) {
-            case Heard.News(var kind, var news) -> known.take(kind, news, now());
-            case Heard.Ended(var cause) ->
+    private void handle(SessionEvent event) {
+        switch (event) {
+            case SessionEvent.Updated(var kind, var update) -> cache.apply(kind, update, now());
+            case SessionEvent.WatchEnded(var cause) ->
                     throw new KubernetesClientException("a watch ended", cause);
-            case Heard.Alive(var version) -> {
-                isAlive();
+            case SessionEvent.Heartbeat(var version) -> {
+                recordContact();
                 backoff = backoff.reset();
-                if (version < newest) {
+                if (version < latestVersion) {
                     // The server was probably restored from a backup, and no watch would report the
                     // lost changes.
-                    throw new KubernetesClientException("the resourceVersion went back to " + version);
+                    throw new KubernetesClientException(
+                            "the resourceVersion went back to " + version);
                 }
-                newest = version;
+                latestVersion = version;
             }
         }
     }
 
-    private void tell(Declared now, Consumer<Declared> listener) {
-        if (!closing && !now.equals(told)) {
-            listener.accept(now);
-            told = now;
+    private void publish(DeclaredObjects declared, Consumer<DeclaredObjects> listener) {
+        if (!closing && !declared.equals(lastPublished)) {
+            listener.accept(declared);
+            lastPublished = declared;
         }
     }
 
-    private Declared trouble(Throwable failed) {
-        var said = ApiAccess.why(failed);
-        return new Declared.Unreadable(
-                heardAt == null
-                        ? "failed to read from the API server of %s: %s".formatted(access, said)
+    private DeclaredObjects unreadable(Throwable failed) {
+        var message = ApiAccess.describe(failed);
+        return new DeclaredObjects.Unreadable(
+                lastContactTime == null
+                        ? "failed to read from the API server of %s: %s".formatted(access, message)
                         : "lost contact with the API server of %s (last response at %s): %s"
-                                .formatted(access, heardAt, said));
+                                .formatted(access, lastContactTime, message));
     }
 
     private static Instant now() {
-        return SteadyClock.CLOCK.instant();
+        return MonotonicClock.CLOCK.instant();
     }
 
-    private void isAlive() {
-        alive = now();
-        heardAt = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    private void recordContact() {
+        lastContact = now();
+        lastContactTime = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     }
 
     /**
-     * Sleeps for the backoff delay with jitter, to limit the load on the API server. Returns false if interrupted.
+     * Sleeps for the backoff delay with jitter, to limit the load on the API server. Returns false
+     * if interrupted.
      */
-    private boolean pause() {
-        long longest = backoff.pause().toMillis();
+    private boolean backOff() {
+        long maxDelay = backoff.pause().toMillis();
         backoff = backoff.doubled();
         try {
-            Thread.sleep(ThreadLocalRandom.current().nextLong(longest / 2, longest + 1));
+            Thread.sleep(ThreadLocalRandom.current().nextLong(maxDelay / 2, maxDelay + 1));
             return true;
-        } catch (InterruptedException asked) {
+        } catch (InterruptedException interrupted) {
             return false;
         }
     }

@@ -3,7 +3,7 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -18,98 +18,103 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the Kubernetes objects of one kind and detects suspicious changes to them.
- * <p>A deletion is accepted unless the API server's resource versions went backwards, as after a restore from backup, or so many objects are deleted at once that it may be a mistake. Not thread-safe.
+ *
+ * <p>A deletion is accepted unless the API server's resource versions went backwards, as after a
+ * restore from backup, or so many objects are deleted at once that it may be a mistake. Not
+ * thread-safe.
  */
 final class ObjectCache {
     /**
-     * A forward jump of the resource version beyond this value also indicates a restore, because a careful restore bumps the versions far above all earlier ones.
+     * A forward jump of the resource version beyond this value also indicates a restore, because a
+     * careful restore bumps the versions far above all earlier ones.
      */
-    private static final long LEAP = 500_000_000;
+    private static final long MAX_VERSION_JUMP = 500_000_000;
 
     /**
-     * Pending deletions are evaluated as a batch once no further deletion has arrived for this long.
+     * Pending deletions are evaluated as a batch once no further deletion has arrived for this
+     * long.
      */
-    private static final Duration SETTLED = Duration.ofSeconds(1);
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
 
     /**
      * The maximum time that a deletion remains pending while further deletions continue to arrive.
      */
-    private static final Duration WAIT_MAX = Duration.ofSeconds(10);
+    private static final Duration MAX_BATCH_DELAY = Duration.ofSeconds(10);
 
-    private final SortedMap<String, Known> objects = new TreeMap<>();
-    private final long former;
+    private final SortedMap<String, Entry> objects = new TreeMap<>();
+    private final long previousVersion;
     private final RemovalLimit limit;
-    private final SortedSet<String> leaving = new TreeSet<>();
-    private Instant leavingSince = Instant.MAX;
+    private final SortedSet<String> pendingDeletions = new TreeSet<>();
+    private Instant pendingSince = Instant.MAX;
     private Instant due = Instant.MAX;
     private long version;
-    private long doubtedAt;
+    private long anomalyVersion;
 
-    /**
-     * The reason why a change to an object is not accepted until a user confirms it.
-     */
-    enum Doubt {
+    /** The reason why a change to an object is not accepted until a user confirms it. */
+    enum Anomaly {
+        /** Too many objects, or all objects of the kind, were deleted at once. */
+        MASS_DELETION,
+        /** The API server's resource versions went backwards, so it has lost changes. */
+        ROLLED_BACK,
         /**
-         * Too many objects, or all objects of the kind, were deleted at once.
+         * After losing changes, the API server has an object that was deleted or was never seen
+         * before.
          */
-        GONE_AT_ONCE,
-        /**
-         * The API server's resource versions went backwards, so it has lost changes.
-         */
-        WENT_BACK,
-        /**
-         * After losing changes, the API server has an object that was deleted or was never seen before.
-         */
-        CAME_BACK
+        REAPPEARED
     }
 
     /**
      * The cached state of one object.
-     * @param version the object's last resource version, or the server's version when the object went missing; 0 if the server has not reported the object yet
-     * @param declared the object's content on the server; null if the server does not have the object
+     *
+     * @param version the object's last resource version, or the server's version when the object
+     *     went missing; 0 if the server has not reported the object yet
+     * @param declared the object's content on the server; null if the server does not have the
+     *     object
      * @param anomaly the reason why this state needs confirmation; null if it is accepted
      */
-    record Known(long version, Declared.@Nullable Whole declared, @Nullable Doubt doubt) {
-        private static Known before(Declaration declaration) {
-            return new Known(0, new Declared.Whole(List.of(declaration), List.of()), null);
+    record Entry(
+            long version, DeclaredObjects.@Nullable Snapshot declared, @Nullable Anomaly anomaly) {
+        private static Entry before(Declaration declaration) {
+            return new Entry(
+                    0, new DeclaredObjects.Snapshot(List.of(declaration), List.of()), null);
         }
 
-        private boolean isMissed() {
-            return doubt != null && declared == null;
+        private boolean isMissing() {
+            return anomaly != null && declared == null;
         }
     }
 
     /**
      * Creates the cache.
+     *
      * @param before the accepted objects by name, as stored by the previous run of this process
      * @param previousVersion the API server's resource version at that time; 0 if unknown
      */
-    ObjectCache(Map<String, Declaration> before, long former, RemovalLimit limit) {
-        before.forEach((name, declaration) -> objects.put(name, Known.before(declaration)));
-        this.former = former;
+    ObjectCache(Map<String, Declaration> before, long previousVersion, RemovalLimit limit) {
+        before.forEach((name, declaration) -> objects.put(name, Entry.before(declaration)));
+        this.previousVersion = previousVersion;
         this.limit = limit;
     }
 
-    /**
-     * Returns all cached objects, by name.
-     */
-    SortedMap<String, Known> objects() {
+    /** Returns all cached objects, by name. */
+    SortedMap<String, Entry> objects() {
         return Collections.unmodifiableSortedMap(objects);
     }
 
     /**
-     * Returns the resource version up to which all changes are known, or 0 before the first complete list.
+     * Returns the resource version up to which all changes are known, or 0 before the first
+     * complete list.
      */
     long version() {
         return version;
     }
 
-    void take(WatchUpdate news, Instant now) {
-        switch (news) {
-            case WatchUpdate.Complete all -> takeAll(all, now);
+    void apply(WatchUpdate update, Instant now) {
+        switch (update) {
+            case WatchUpdate.Complete all -> applyList(all, now);
             case WatchUpdate.Changed(var object) -> {
                 if (!isOlder(object)) {
-                    leaving.remove(object.name());
+                    pendingDeletions.remove(object.name());
                     put(object, null);
                 }
                 advance(object.version());
@@ -117,97 +122,93 @@ final class ObjectCache {
             case WatchUpdate.Deleted(var name, var at) -> {
                 var before = objects.get(name);
                 if (before != null && before.declared() != null && at >= before.version()) {
-                    leave(name, now);
+                    queueDeletion(name, now);
                 }
                 advance(at);
             }
-            case WatchUpdate.AsOf(var at) -> advance(at);
+            case WatchUpdate.Bookmark(var at) -> advance(at);
             case WatchUpdate.Denied _ -> {}
         }
     }
 
-    /**
-     * Continues from the resource version of a list while ignoring the list's content.
-     */
+    /** Continues from the resource version of a list while ignoring the list's content. */
     void ignoreUpTo(long listed) {
         version = listed;
     }
 
-    /**
-     * Returns the resource version at which an anomaly was last detected.
-     */
-    long doubtedAt() {
-        return doubtedAt;
+    /** Returns the resource version at which an anomaly was last detected. */
+    long anomalyVersion() {
+        return anomalyVersion;
     }
 
     /**
-     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no deletions are pending.
+     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no
+     * deletions are pending.
      */
     Instant due() {
-        return leaving.isEmpty() ? Instant.MAX : due;
+        return pendingDeletions.isEmpty() ? Instant.MAX : due;
     }
 
-    /**
-     * Accepts or rejects the pending deletions once their batch is complete.
-     */
+    /** Accepts or rejects the pending deletions once their batch is complete. */
     void settle(Instant now) {
         if (!now.isBefore(due())) {
-            remove(leaving, now);
-            leaving.clear();
+            remove(pendingDeletions, now);
+            pendingDeletions.clear();
         }
     }
 
-    /**
-     * Accepts all changes that were waiting for confirmation.
-     */
+    /** Accepts all changes that were waiting for confirmation. */
     void confirm() {
-        objects.values().removeIf(Known::isMissed);
-        objects.replaceAll((_, known) -> new Known(known.version(), known.declared(), null));
+        objects.values().removeIf(Entry::isMissing);
+        objects.replaceAll((_, entry) -> new Entry(entry.version(), entry.declared(), null));
     }
 
     private void advance(long to) {
         version = Math.max(version, to);
     }
 
-    private void takeAll(WatchUpdate.Complete all, Instant now) {
-        long last = version == 0 ? former : version;
-        boolean wentBack =
+    private void applyList(WatchUpdate.Complete all, Instant now) {
+        long last = version == 0 ? previousVersion : version;
+        boolean rolledBack =
                 all.version() < last
-                        || (last > 0 && all.version() - last > LEAP)
+                        || (last > 0 && all.version() - last > MAX_VERSION_JUMP)
                         || all.objects().stream().anyMatch(this::isOlder);
-        var gone = new TreeSet<>(objects.keySet());
+        var deleted = new TreeSet<>(objects.keySet());
         for (var object : all.objects()) {
-            gone.remove(object.name());
-            put(object, wentBack ? doubtOf(object) : null);
+            deleted.remove(object.name());
+            put(object, rolledBack ? anomalyOf(object) : null);
         }
         version = all.version();
-        leaving.clear();
-        objects.keySet().removeIf(name -> gone.contains(name) && cameBack(name));
-        gone.removeIf(this::isMissed);
-        if (wentBack) {
-            doubt(gone, Doubt.WENT_BACK);
+        pendingDeletions.clear();
+        objects.keySet().removeIf(name -> deleted.contains(name) && hasReappeared(name));
+        deleted.removeIf(this::isMissing);
+        if (rolledBack) {
+            anomaly(deleted, Anomaly.ROLLED_BACK);
         } else if (all.objects().isEmpty()) {
-            doubt(gone, Doubt.GONE_AT_ONCE);
-        } else if (!gone.isEmpty()) {
-            remove(gone, now);
+            anomaly(deleted, Anomaly.MASS_DELETION);
+        } else if (!deleted.isEmpty()) {
+            remove(deleted, now);
         }
     }
 
     /**
-     * Returns whether the object reappeared and has not been accepted since. Deleting such an object needs no confirmation.
+     * Returns whether the object reappeared and has not been accepted since. Deleting such an
+     * object needs no confirmation.
      */
-    private boolean cameBack(String name) {
-        var known = objects.get(name);
-        return known != null && known.doubt() == Doubt.CAME_BACK;
+    private boolean hasReappeared(String name) {
+        var entry = objects.get(name);
+        return entry != null && entry.anomaly() == Anomaly.REAPPEARED;
     }
 
-    private boolean isMissed(String name) {
-        var known = objects.get(name);
-        return known == null || known.isMissed();
+    private boolean isMissing(String name) {
+        var entry = objects.get(name);
+        return entry == null || entry.isMissing();
     }
 
     /**
-     * Returns whether the object is older than the cached state, which means that the server has lost changes. An unknown object is older if its version is one up to which all changes are known.
+     * Returns whether the object is older than the cached state, which means that the server has
+     * lost changes. An unknown object is older if its version is one up to which all changes are
+     * known.
      */
     private boolean isOlder(CachedObject object) {
         var before = objects.get(object.name());
@@ -217,66 +218,67 @@ final class ObjectCache {
     }
 
     /**
-     * Returns the anomaly of an object listed by a server that has lost changes, or null if the object is unaffected.
+     * Returns the anomaly of an object listed by a server that has lost changes, or null if the
+     * object is unaffected.
      */
-    private @Nullable Doubt doubtOf(CachedObject object) {
+    private @Nullable Anomaly anomalyOf(CachedObject object) {
         var before = objects.get(object.name());
         if (before == null) {
-            return Doubt.CAME_BACK;
+            return Anomaly.REAPPEARED;
         }
-        boolean isOther =
+        boolean contentChanged =
                 before.version() == 0
                         && !contents(object.declared()).equals(contents(before.declared()));
-        return isOther || isOlder(object) ? Doubt.WENT_BACK : null;
+        return contentChanged || isOlder(object) ? Anomaly.ROLLED_BACK : null;
     }
 
-    /**
-     * Returns the content of the declarations without their source locations.
-     */
-    private static List<Object> contents(Declared.@Nullable Whole declared) {
+    /** Returns the content of the declarations without their source locations. */
+    private static List<Object> contents(DeclaredObjects.@Nullable Snapshot declared) {
         return declared == null
                 ? List.of()
                 : declared.declarations().stream().map(Declaration::content).toList();
     }
 
-    private void leave(String name, Instant now) {
-        if (cameBack(name) || limit.letsAll()) {
+    private void queueDeletion(String name, Instant now) {
+        if (hasReappeared(name) || limit.isUnlimited()) {
             objects.remove(name);
             return;
         }
-        if (leaving.isEmpty()) {
-            leavingSince = now;
+        if (pendingDeletions.isEmpty()) {
+            pendingSince = now;
         }
-        leaving.add(name);
-        var last = leavingSince.plus(WAIT_MAX);
-        due = now.plus(SETTLED).isBefore(last) ? now.plus(SETTLED) : last;
+        pendingDeletions.add(name);
+        var last = pendingSince.plus(MAX_BATCH_DELAY);
+        due = now.plus(QUIET_PERIOD).isBefore(last) ? now.plus(QUIET_PERIOD) : last;
     }
 
     /**
-     * Stores an object. Only a change of content sets or clears an anomaly, because kubelets update their Nodes frequently without changing anything relevant.
+     * Stores an object. Only a change of content sets or clears an anomaly, because kubelets update
+     * their Nodes frequently without changing anything relevant.
      */
-    private void put(CachedObject object, @Nullable Doubt doubt) {
+    private void put(CachedObject object, @Nullable Anomaly anomaly) {
         var before = objects.get(object.name());
         if (before == null || !object.declared().equals(before.declared())) {
-            objects.put(object.name(), new Known(object.version(), object.declared(), doubt));
-        } else if (before.doubt() == null) {
-            objects.put(object.name(), new Known(object.version(), object.declared(), null));
+            objects.put(object.name(), new Entry(object.version(), object.declared(), anomaly));
+        } else if (before.anomaly() == null) {
+            objects.put(object.name(), new Entry(object.version(), object.declared(), null));
         }
     }
 
-    private void remove(Collection<String> gone, Instant now) {
-        int present = (int) objects.values().stream().filter(each -> each.doubt() == null).count();
-        if (limit.lets(gone.size(), present, now)) {
-            objects.keySet().removeAll(gone);
+    private void remove(Collection<String> deleted, Instant now) {
+        int present =
+                (int) objects.values().stream().filter(each -> each.anomaly() == null).count();
+        if (limit.tryRemove(deleted.size(), present, now)) {
+            objects.keySet().removeAll(deleted);
         } else {
-            doubt(gone, Doubt.GONE_AT_ONCE);
+            anomaly(deleted, Anomaly.MASS_DELETION);
         }
     }
 
-    private void doubt(Collection<String> gone, Doubt doubt) {
-        if (doubt == Doubt.WENT_BACK || !gone.isEmpty()) {
-            doubtedAt = version;
+    private void anomaly(Collection<String> deleted, Anomaly anomaly) {
+        if (anomaly == Anomaly.ROLLED_BACK || !deleted.isEmpty()) {
+            anomalyVersion = version;
         }
-        gone.forEach(name -> objects.put(name, new Known(version, null, doubt)));
+        deleted.forEach(name -> objects.put(name, new Entry(version, null, anomaly)));
     }
 }

@@ -8,47 +8,49 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Limits how many Kubernetes objects may be deleted at once without confirmation by a user. One deletion is always allowed; more are allowed up to a fraction of all objects.
+ * Limits how many Kubernetes objects may be deleted at once without confirmation by a user. One
+ * deletion is always allowed; more are allowed up to a fraction of all objects.
  */
 final class RemovalLimit {
-    private final double part;
-    private final Duration atOnce;
+    private final double fraction;
+    private final Duration window;
     private final Deque<Instant> removals = new ArrayDeque<>();
 
     /**
      * Creates the limit.
-     * @param part the fraction of all objects that may be deleted, from 0 to 1
-     * @param atOnce the time window within which deletions are added up
+     *
+     * @param fraction the fraction of all objects that may be deleted, from 0 to 1
+     * @param window the time window within which deletions are added up
      */
-    RemovalLimit(double part, Duration atOnce) {
-        this.part = part;
-        this.atOnce = atOnce;
+    RemovalLimit(double fraction, Duration window) {
+        this.fraction = fraction;
+        this.window = window;
     }
 
     static RemovalLimit none() {
         return new RemovalLimit(1, Duration.ZERO);
     }
 
-    /**
-     * Returns whether the limit is disabled, so that deletions need not be batched.
-     */
-    boolean letsAll() {
-        return part >= 1;
+    /** Returns whether the limit is disabled, so that deletions need not be batched. */
+    boolean isUnlimited() {
+        return fraction >= 1;
     }
 
     /**
-     * Returns whether the given number of objects may be deleted now, and records the deletions if so.
+     * Returns whether the given number of objects may be deleted now, and records the deletions if
+     * so.
+     *
      * @param present the number of existing objects, including those being deleted
      */
-    boolean lets(int going, int present, Instant now) {
-        while (!removals.isEmpty() && removals.getFirst().isBefore(now.minus(atOnce))) {
+    boolean tryRemove(int count, int present, Instant now) {
+        while (!removals.isEmpty() && removals.getFirst().isBefore(now.minus(window))) {
             removals.removeFirst();
         }
-        int gone = removals.size() + going;
-        if (gone > Math.max(1, (int) (part * (present + removals.size())))) {
+        int total = removals.size() + count;
+        if (total > Math.max(1, (int) (fraction * (present + removals.size())))) {
             return false;
         }
-        for (int i = 0; i < going; i++) {
+        for (int i = 0; i < count; i++) {
             removals.addLast(now);
         }
         return true;

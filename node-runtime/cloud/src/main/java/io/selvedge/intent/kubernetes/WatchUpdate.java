@@ -4,36 +4,24 @@ package io.selvedge.intent.kubernetes;
 
 import java.util.List;
 
-/**
- * An update from the Kubernetes API server about the objects of one kind.
- */
+/** An update from the Kubernetes API server about the objects of one kind. */
 sealed interface WatchUpdate {
-    /**
-     * The complete list of objects at the given resource version.
-     */
+    /** The complete list of objects at the given resource version. */
     record Complete(long version, List<CachedObject> objects) implements WatchUpdate {
         public Complete {
             objects = List.copyOf(objects);
         }
     }
 
-    /**
-     * The API server denied permission to list this kind.
-     */
+    /** The API server denied permission to list this kind. */
     record Denied() implements WatchUpdate {}
 
-    /**
-     * An object was added or modified.
-     */
+    /** An object was added or modified. */
     record Changed(CachedObject object) implements WatchUpdate {}
 
-/**
-     * An object was deleted at the given resource version.
-     */
+    /** An object was deleted at the given resource version. */
     record Deleted(String name, long version) implements WatchUpdate {}
 
-    /**
-     * A watch bookmark: there are no further changes up to the given resource version.
-     */
-    record AsOf(long version) implements WatchUpdate {}
+    /** A watch bookmark: there are no further changes up to the given resource version. */
+    record Bookmark(long version) implements WatchUpdate {}
 }

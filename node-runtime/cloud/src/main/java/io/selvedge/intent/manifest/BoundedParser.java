@@ -15,18 +15,20 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.parser.Parser;
 
 /**
- * A YAML parser that limits the nesting depth and the expanded size of a document. Malicious input therefore cannot overflow the stack, or use aliases to consume excessive time and memory.
+ * A YAML parser that limits the nesting depth and the expanded size of a document. Malicious input
+ * therefore cannot overflow the stack, or use aliases to consume excessive time and memory.
  */
 final class BoundedParser implements Parser {
     static final int DEPTH_MAX = 64;
 
     /**
-     * The maximum number of values in a document, including those repeated by aliases. This corresponds to about 100 MB of memory.
+     * The maximum number of values in a document, including those repeated by aliases. This
+     * corresponds to about 100 MB of memory.
      */
     static final int NODES_MAX = 200_000;
 
     private final Parser parser;
-    private final Deque<Open> open = new ArrayDeque<>();
+    private final Deque<OpenCollection> open = new ArrayDeque<>();
     private final Map<Anchor, Long> sizes = new HashMap<>();
     private long nodes;
 
@@ -34,21 +36,20 @@ final class BoundedParser implements Parser {
         this.parser = parser;
     }
 
-    /**
-     * Thrown when a YAML document exceeds a limit.
-     */
-    static final class Exceeded extends MarkedYamlEngineException {
+    /** Thrown when a YAML document exceeds a limit. */
+    static final class LimitExceeded extends MarkedYamlEngineException {
         private static final long serialVersionUID = 1L;
 
-        private Exceeded(String problem, Event at) {
+        private LimitExceeded(String problem, Event at) {
             super(null, Optional.empty(), problem, at.getStartMark());
         }
     }
 
     /**
-     * A mapping or sequence that is still being parsed, and the number of YAML nodes that preceded it.
+     * A mapping or sequence that is still being parsed, and the number of YAML nodes that preceded
+     * it.
      */
-    private record Open(Optional<Anchor> anchor, long before) {}
+    private record OpenCollection(Optional<Anchor> anchor, long before) {}
 
     @Override
     public boolean hasNext() {
@@ -70,10 +71,11 @@ final class BoundedParser implements Parser {
         var event = parser.next();
         switch (event.getEventId()) {
             case SequenceStart, MappingStart -> {
-                open.push(new Open(((NodeEvent) event).getAnchor(), nodes));
+                open.push(new OpenCollection(((NodeEvent) event).getAnchor(), nodes));
                 add(1, event);
                 if (open.size() > DEPTH_MAX) {
-                    throw new Exceeded("is nested more than " + DEPTH_MAX + " levels deep", event);
+                    throw new LimitExceeded(
+                            "is nested more than " + DEPTH_MAX + " levels deep", event);
                 }
             }
             case SequenceEnd, MappingEnd -> {
@@ -84,7 +86,7 @@ final class BoundedParser implements Parser {
                 add(1, event);
                 ((NodeEvent) event).getAnchor().ifPresent(anchor -> sizes.put(anchor, 1L));
             }
-            case Alias -> repeat((AliasEvent) event);
+            case Alias -> expandAlias((AliasEvent) event);
             case DocumentStart -> {
                 sizes.clear();
                 nodes = 0;
@@ -94,9 +96,10 @@ final class BoundedParser implements Parser {
         return event;
     }
 
-    private void repeat(AliasEvent alias) {
+    private void expandAlias(AliasEvent alias) {
         if (open.stream().anyMatch(each -> each.anchor().equals(Optional.of(alias.getAlias())))) {
-            throw new Exceeded("contains itself through the alias *" + alias.getAlias(), alias);
+            throw new LimitExceeded(
+                    "contains itself through the alias *" + alias.getAlias(), alias);
         }
         add(sizes.getOrDefault(alias.getAlias(), 1L), alias);
     }
@@ -104,7 +107,7 @@ final class BoundedParser implements Parser {
     private void add(long more, Event event) {
         nodes += more;
         if (nodes > NODES_MAX) {
-            throw new Exceeded("has more than %d values".formatted(NODES_MAX), event);
+            throw new LimitExceeded("has more than %d values".formatted(NODES_MAX), event);
         }
     }
 }

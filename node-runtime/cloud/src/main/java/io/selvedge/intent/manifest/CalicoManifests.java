@@ -8,36 +8,34 @@ import io.selvedge.intent.Declaration;
  * Parses Calico's IPPool and IPAMBlock objects, which describe how Calico allocates pod addresses.
  */
 final class CalicoManifests {
-    /**
-     * The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node.
-     */
-    static final String HOST = "host:";
+    /** The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node. */
+    static final String HOST_PREFIX = "host:";
 
     private CalicoManifests() {}
 
-    static Declaration block(YamlField document) throws ManifestFault {
+    static Declaration block(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
         var node = spec.text("affinity");
         return new Declaration.OfBlock(
-                Literals.name(name),
-                name.place(),
-                node.startsWith(HOST) ? node.substring(HOST.length()) : "",
-                Literals.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")));
+                ManifestLiterals.name(name),
+                name.location(),
+                node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
+                ManifestLiterals.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")));
     }
 
-    static Declaration pool(YamlField document) throws ManifestFault {
+    static Declaration pool(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
         return new Declaration.OfPool(
-                Literals.name(name),
-                name.place(),
+                ManifestLiterals.name(name),
+                name.location(),
                 spec.flag("disabled", false)
                         ? null
-                        : Literals.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")));
+                        : ManifestLiterals.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")));
     }
 
-    private static YamlField name(YamlField document) throws ManifestFault {
+    private static YamlField name(YamlField document) throws ManifestException {
         return document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declaration.Connector;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -18,12 +18,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the custom resources of Selvedge and FabEdge: Fabric, Community, Cluster and Lab. Parsing is strict, because an unknown field is usually a mistake by the author.
+ * Parses the custom resources of Selvedge and FabEdge: Fabric, Community, Cluster and Lab. Parsing
+ * is strict, because an unknown field is usually a mistake by the author.
  */
 final class CustomResourceParser {
-    private static final Set<String> DOCUMENT =
+    private static final Set<String> DOCUMENT_FIELDS =
             Set.of("apiVersion", "kind", "metadata", "spec", "status");
-    private static final Set<String> METADATA =
+    private static final Set<String> METADATA_FIELDS =
             Set.of(
                     "name",
                     "uid",
@@ -37,20 +38,18 @@ final class CustomResourceParser {
                     "resourceVersion",
                     "selfLink");
 
-    /**
-     * The minimum number of host bits in the CIDR from which nodes get their fabric addresses.
-     */
+    /** The minimum number of host bits in the CIDR from which nodes get their fabric addresses. */
     private static final int FABRIC_BITS_MIN = 8;
 
     private static final int IKE_PORT = 500;
 
     private CustomResourceParser() {}
 
-    static Declaration community(YamlField document) throws ManifestFault {
+    static Declaration community(YamlField document) throws ManifestException {
         var name = name(document);
         String example = "spec: { members: [beijing.edge1] }";
-        var spec = document.get("spec", example).only(Set.of("members"));
-        var members = new ArrayList<Located<String>>();
+        var spec = document.get("spec", example).allowOnly(Set.of("members"));
+        var members = new ArrayList<LocatedValue<String>>();
         for (var member : spec.get("members", "members: [beijing.edge1]").items()) {
             String text = member.text();
             int dot = text.indexOf('.');
@@ -59,45 +58,44 @@ final class CustomResourceParser {
                         "'" + text + "' is not in the form cluster.node",
                         "write it as " + ManifestError.CLUSTER + "." + text.replace(".", ""));
             }
-            members.add(new Located<>(text, member.place()));
+            members.add(new LocatedValue<>(text, member.location()));
         }
-        return new Declaration.OfCommunity(Literals.name(name), name.place(), members);
+        return new Declaration.OfCommunity(ManifestLiterals.name(name), name.location(), members);
     }
 
     /**
-     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are allowed but currently ignored.
+     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are allowed but
+     * currently ignored.
      */
-    static Declaration cluster(YamlField document) throws ManifestFault {
+    static Declaration cluster(YamlField document) throws ManifestException {
         var name = name(document);
         var spec =
                 document.get("spec", "spec: { cidrs: [10.245.0.0/16] }")
-                        .only(Set.of("cidrs", "token", "endpoints"));
+                        .allowOnly(Set.of("cidrs", "token", "endpoints"));
         var cidrs = spec.find("cidrs");
         return new Declaration.OfCluster(
-                Literals.clusterName(name),
-                name.place(),
-                cidrs == null ? List.of() : widest(Literals.cidrs(cidrs)));
+                ManifestLiterals.clusterName(name),
+                name.location(),
+                cidrs == null ? List.of() : widest(ManifestLiterals.cidrs(cidrs)));
     }
 
-    /**
-     * Returns the CIDRs that are not contained in another CIDR of the list.
-     */
-    private static List<Located<Cidr>> widest(List<Located<Cidr>> cidrs) {
-        var widest = new ArrayList<Located<Cidr>>();
+    /** Returns the CIDRs that are not contained in another CIDR of the list. */
+    private static List<LocatedValue<Cidr>> widest(List<LocatedValue<Cidr>> cidrs) {
+        var widest = new ArrayList<LocatedValue<Cidr>>();
         cidrs.stream()
-                .sorted(Comparator.comparing(Located::value))
+                .sorted(Comparator.comparing(LocatedValue::value))
                 .filter(cidr ->
                         widest.isEmpty() || !widest.getLast().value().contains(cidr.value()))
                 .forEach(widest::add);
         return widest;
     }
 
-    static Declaration fabric(YamlField document, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
+    static Declaration fabric(YamlField document, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var name = name(document);
         var spec =
                 document.get("spec", "spec: { clusterCIDRs: [10.244.0.0/16], ... }")
-                        .only(
+                        .allowOnly(
                                 Set.of(
                                         "clusterCIDRs",
                                         "serviceCIDRs",
@@ -117,28 +115,29 @@ final class CustomResourceParser {
         var connectors = new ArrayList<Connector>();
         var ports = ports(spec);
         for (var item : notEmpty(connectorsField)) {
-            var connector = connector(item, leftOut);
+            var connector = connector(item, onIgnored);
             for (var other : connectors) {
-                if ((ports.workers() || ports.tcp() != 0)
-                        && connector.isBehindTheAddressOf(other)) {
+                if ((ports.workers() || ports.tcp() != 0) && connector.sharesAddressWith(other)) {
                     throw item.fault(
-                            ("shares a public address with %s, but all connectors" + " use the same worker and TCP ports")
+                            ("shares a public address with %s, but all connectors"
+                                            + " use the same worker and TCP ports")
                                     .formatted(other.node().value()),
-                            "give the connector its own address, or remove" + " connectorWorkers and connectorTCPPort");
+                            "give the connector its own address, or remove"
+                                    + " connectorWorkers and connectorTCPPort");
                 }
             }
             connectors.add(connector);
         }
         notEmpty(clusterCidrs);
-        var pools = new ArrayList<Located<PodPool>>();
+        var pools = new ArrayList<LocatedValue<PodPool>>();
         for (var item : spec.items("podPools")) {
             pools.add(podPool(item));
         }
         return new Declaration.OfFabric(
-                Literals.clusterName(name),
-                name.place(),
-                Literals.cidrs(clusterCidrs),
-                Literals.cidrs(serviceCidrs),
+                ManifestLiterals.clusterName(name),
+                name.location(),
+                ManifestLiterals.cidrs(clusterCidrs),
+                ManifestLiterals.cidrs(serviceCidrs),
                 pools,
                 fabricCidr(spec.find("fabricCIDR")),
                 connectors,
@@ -147,7 +146,7 @@ final class CustomResourceParser {
                 ports);
     }
 
-    private static ConnectorPorts ports(YamlField spec) throws ManifestFault {
+    private static ConnectorPorts ports(YamlField spec) throws ManifestException {
         int udp = port(spec.find("connectorPort"));
         return new ConnectorPorts(
                 udp == IKE_PORT ? 0 : udp,
@@ -155,15 +154,16 @@ final class CustomResourceParser {
                 spec.flag("connectorWorkers", false));
     }
 
-    private static int port(@Nullable YamlField field) throws ManifestFault {
+    private static int port(@Nullable YamlField field) throws ManifestException {
         int port = field == null ? 0 : field.number();
         if (field != null && (port < 1 || port > 65_535)) {
-            throw field.fault(port + " is not a valid port", "use a port from 1 to 65535, or omit the field");
+            throw field.fault(
+                    port + " is not a valid port", "use a port from 1 to 65535, or omit the field");
         }
         return port;
     }
 
-    private static Cni cni(@Nullable YamlField field) throws ManifestFault {
+    private static Cni cni(@Nullable YamlField field) throws ManifestException {
         if (field == null) {
             return Cni.SELVEDGE;
         }
@@ -177,27 +177,28 @@ final class CustomResourceParser {
         };
     }
 
-    private static Declaration.NodeCidrs nodeCidrs(@Nullable YamlField field) throws ManifestFault {
+    private static Declaration.NodeCidrs nodeCidrs(@Nullable YamlField field)
+            throws ManifestException {
         if (field == null) {
             return Declaration.NodeCidrs.NONE;
         }
-        var cloud = field.only(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
+        var cloud = field.allowOnly(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
         notEmpty(cloud);
         var edges = field.find("edges");
         return new Declaration.NodeCidrs(ranges(cloud), edges == null ? List.of() : ranges(edges));
     }
 
-    private static List<Cidr> ranges(YamlField list) throws ManifestFault {
-        return Literals.cidrs(list).stream().map(Located::value).toList();
+    private static List<Cidr> ranges(YamlField list) throws ManifestException {
+        return ManifestLiterals.cidrs(list).stream().map(LocatedValue::value).toList();
     }
 
-    static Declaration lab(YamlField document) throws ManifestFault {
+    static Declaration lab(YamlField document) throws ManifestException {
         var name = document.get("metadata", "metadata: { name: demo }").get("name", "name: demo");
-        return new Declaration.OfLab(name.text(), name.place());
+        return new Declaration.OfLab(name.text(), name.location());
     }
 
-    private static @Nullable Located<Cidr> fabricCidr(@Nullable YamlField field)
-            throws ManifestFault {
+    private static @Nullable LocatedValue<Cidr> fabricCidr(@Nullable YamlField field)
+            throws ManifestException {
         if (field == null) {
             return null;
         }
@@ -206,58 +207,59 @@ final class CustomResourceParser {
                     "must be a single CIDR",
                     "specify one IPv4 or IPv6 CIDR; it serves pods of both address families");
         }
-        var cidr = Literals.cidr(field);
+        var cidr = ManifestLiterals.cidr(field);
         var range = cidr.value();
-        if (range.base().bits() - range.length() < FABRIC_BITS_MIN
-                || !range.base().isOfUseToOthers()) {
+        if (range.base().bits() - range.length() < FABRIC_BITS_MIN || !range.base().isRoutable()) {
             throw field.fault(
                     "'%s' cannot be used for the fabric addresses of nodes".formatted(range),
-                    "use an otherwise unused CIDR with at least 256 addresses, such" + " as 100.71.0.0/16 or fd71:5e1::/64");
+                    "use an otherwise unused CIDR with at least 256 addresses, such"
+                            + " as 100.71.0.0/16 or fd71:5e1::/64");
         }
         return cidr;
     }
 
-    private static Located<PodPool> podPool(YamlField item) throws ManifestFault {
-        item.only(Set.of("cidr", "maskSize"));
-        var cidr = Literals.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
+    private static LocatedValue<PodPool> podPool(YamlField item) throws ManifestException {
+        item.allowOnly(Set.of("cidr", "maskSize"));
+        var cidr = ManifestLiterals.cidr(item.get("cidr", "cidr: 10.244.128.0/17"));
         var maskSize = item.get("maskSize", "maskSize: 24");
         try {
-            return new Located<>(new PodPool(cidr.value(), maskSize.number()), cidr.place());
-        } catch (IllegalArgumentException unfit) {
+            return new LocatedValue<>(
+                    new PodPool(cidr.value(), maskSize.number()), cidr.location());
+        } catch (IllegalArgumentException invalid) {
             throw maskSize.fault(
-                    String.valueOf(unfit.getMessage()),
+                    String.valueOf(invalid.getMessage()),
                     "set it to the prefix length of each node's pod CIDR");
         }
     }
 
-    private static Connector connector(YamlField item, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
-        item.only(Set.of("node", "publicAddresses"));
+    private static Connector connector(YamlField item, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
+        item.allowOnly(Set.of("node", "publicAddresses"));
         var node = item.get("node", "node: cloud1");
         var list = item.get("publicAddresses", "publicAddresses: [203.0.113.2]");
-        var texts = new ArrayList<Located<String>>();
+        var texts = new ArrayList<LocatedValue<String>>();
         for (var text : notEmpty(list)) {
-            texts.add(new Located<>(text.text(), text.place()));
+            texts.add(new LocatedValue<>(text.text(), text.location()));
         }
-        var addresses = PublicAddresses.of(texts, leftOut);
+        var addresses = PublicAddresses.of(texts, onIgnored);
         if (addresses.isEmpty()) {
             throw list.fault("contains no usable address", "add at least one address");
         }
         return new Connector(
-                new Located<>(Literals.name(node), node.place()),
+                new LocatedValue<>(ManifestLiterals.name(node), node.location()),
                 addresses.addresses(),
                 addresses.hosts(),
                 addresses.port());
     }
 
-    private static YamlField name(YamlField document) throws ManifestFault {
-        return document.only(DOCUMENT)
+    private static YamlField name(YamlField document) throws ManifestException {
+        return document.allowOnly(DOCUMENT_FIELDS)
                 .get("metadata", "metadata: { name: ... }")
-                .only(METADATA)
+                .allowOnly(METADATA_FIELDS)
                 .get("name", "name: ...");
     }
 
-    private static List<YamlField> notEmpty(YamlField list) throws ManifestFault {
+    private static List<YamlField> notEmpty(YamlField list) throws ManifestException {
         var items = list.items();
         if (items.isEmpty()) {
             throw list.fault("is empty", "add at least one item");

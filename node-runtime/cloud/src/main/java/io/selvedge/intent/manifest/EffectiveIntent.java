@@ -3,11 +3,11 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
-import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,8 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the effective intent while manifests change. A rejected object retains its last good state, even across restarts, and host names are resolved again on every update.
- * <p>Without a stored state, the previous content of a rejected object is unknown, and omitting it could remove a working node. In that case the Fabric and all Nodes and Communities must be valid once before any intent is accepted.
+ * Maintains the effective intent while manifests change. A rejected object retains its last good
+ * state, even across restarts, and host names are resolved again on every update.
+ *
+ * <p>Without a stored state, the previous content of a rejected object is unknown, and omitting it
+ * could remove a working node. In that case the Fabric and all Nodes and Communities must be valid
+ * once before any intent is accepted.
+ *
  * <p>Not thread-safe. Calls block on DNS and disk access.
  */
 public final class EffectiveIntent {
@@ -27,100 +32,101 @@ public final class EffectiveIntent {
 
     private final LastGoodFile file;
     private final HostResolver resolver;
-    private final ManifestTexts texts = new ManifestTexts();
-    private final IntentAssembly.Memory memory = new IntentAssembly.Memory();
-    private LastGood last;
+    private final ManifestTextCache texts = new ManifestTextCache();
+    private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
+    private LastGoodObjects lastGood;
 
     /**
      * Creates the effective intent from the stored state.
+     *
      * @param file the file that stores the last good objects
      */
     public EffectiveIntent(Path file, HostResolver resolver) {
         this.file = new LastGoodFile(file);
         this.resolver = resolver;
-        this.last = kept(this.file);
+        this.lastGood = stored(this.file);
     }
 
-    private static LastGood kept(LastGoodFile file) {
+    private static LastGoodObjects stored(LastGoodFile file) {
         try {
             return file.read();
         } catch (IOException damaged) {
             LOG.atError()
                     .addKeyValue("error", damaged.getMessage())
-                    .log("failed to read the last good manifests; all manifests must be" + " valid before changes are applied");
-            return LastGood.NOTHING;
+                    .log(
+                            "failed to read the last good manifests; all manifests must be"
+                                    + " valid before changes are applied");
+            return LastGoodObjects.EMPTY;
         }
     }
 
-    /**
-     * Returns the {@link IntentHash} of the given accepted objects.
-     */
-    public String id(LastGood good) {
+    /** Returns the {@link IntentHash} of the given accepted objects. */
+    public String id(LastGoodObjects good) {
         return IntentHash.of(good, texts);
     }
 
-    /**
-     * Returns the objects that are currently accepted.
-     */
-    public List<Declaration> counting() {
-        return last.objects().values().stream().map(KeptObject::declaration).toList();
+    /** Returns the objects that are currently accepted. */
+    public List<Declaration> accepted() {
+        return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
     }
 
     /**
-     * Returns the intent built from the stored last good objects, for callers that cannot read the source.
+     * Returns the intent built from the stored last good objects, for callers that cannot read the
+     * source.
      */
-    public IntentResult kept(String source) {
-        return look(source, new Declared.Whole(counting(), List.of()));
+    public IntentResult stored(String source) {
+        return preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
     }
 
     /**
      * Assembles the intent from the given declarations and stores the accepted objects.
+     *
      * @param source the name that errors use for the source when no single location is at fault
-     * @throws IOException if the accepted objects cannot be stored, in which case the change must not be applied
+     * @throws IOException if the accepted objects cannot be stored, in which case the change must
+     *     not be applied
      */
-    public IntentResult take(String source, Declared.Whole declared) throws IOException {
-        var reading = look(source, declared);
-        if (reading instanceof IntentResult.Loaded(_, _, var good)) {
-            if (!good.equals(last)) {
+    public IntentResult update(String source, DeclaredObjects.Snapshot declared)
+            throws IOException {
+        var result = preview(source, declared);
+        if (result instanceof IntentResult.Loaded(_, _, var good)) {
+            if (!good.equals(lastGood)) {
                 file.write(good, texts);
             }
             // Assign even if equal: the new value shares objects with the declarations, so the old
             // one can be garbage-collected.
-            last = good;
+            lastGood = good;
         }
-        return reading;
+        return result;
     }
 
-    /**
-     * Assembles the intent like {@link #take}, but stores nothing.
-     */
-    public IntentResult look(String source, Declared declared) {
+    /** Assembles the intent like {@link #update}, but stores nothing. */
+    public IntentResult preview(String source, DeclaredObjects declared) {
         return switch (declared) {
-            case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
-            case Declared.Whole whole -> assemble(source, whole);
+            case DeclaredObjects.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+            case DeclaredObjects.Snapshot whole -> assemble(source, whole);
         };
     }
 
     /** Resolves the host names and assembles an intent without any last valid objects. */
     public static IntentResult assembleWithoutFallback(
-            String source, Declared.Whole declared, HostResolver resolver) {
+            String source, DeclaredObjects.Snapshot declared, HostResolver resolver) {
         var hosts = declared.declarations().stream().flatMap(Declaration::hosts).toList();
         var addresses = resolver.resolveAll(hosts, new TreeMap<>());
-        return IntentAssembly.assemble(source, declared, LastGood.NOTHING.with(addresses));
+        return IntentAssembler.assemble(source, declared, LastGoodObjects.EMPTY.with(addresses));
     }
 
-    private IntentResult assemble(String source, Declared.Whole declared) {
+    private IntentResult assemble(String source, DeclaredObjects.Snapshot declared) {
         var hosts = new TreeSet<String>();
-        Stream.concat(declared.declarations().stream(), counting().stream())
+        Stream.concat(declared.declarations().stream(), accepted().stream())
                 .flatMap(each -> each.hosts())
                 .forEach(hosts::add);
-        var now = last.with(resolver.resolveAll(hosts, last.hosts()));
-        var reading = IntentAssembly.assemble(source, declared, now, memory);
+        var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
+        var result = IntentAssembler.assemble(source, declared, now, memory);
         boolean isUnsafe =
-                last.objects().isEmpty()
-                        && !IntentAssembly.assemble(source, declared.vital(), now)
+                lastGood.objects().isEmpty()
+                        && !IntentAssembler.assemble(source, declared.essential(), now)
                                 .errors()
                                 .isEmpty();
-        return isUnsafe ? reading.orNothing() : reading;
+        return isUnsafe ? result.strict() : result;
     }
 }

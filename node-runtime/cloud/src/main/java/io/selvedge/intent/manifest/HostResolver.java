@@ -23,18 +23,14 @@ import java.util.concurrent.TimeUnit;
  */
 @FunctionalInterface
 public interface HostResolver {
-    Duration PATIENCE = Duration.ofSeconds(10);
-    int AT_ONCE = 8;
+    Duration TIMEOUT = Duration.ofSeconds(10);
+    int PARALLELISM = 8;
 
-    /**
-     * Returns the addresses of a host name, in any order.
-     */
+    /** Returns the addresses of a host name, in any order. */
     List<IpAddress> resolve(String host) throws UnknownHostException;
 
-    /**
-     * Returns a resolver that uses this host's system resolver.
-     */
-    static HostResolver ofThisMachine() {
+    /** Returns a resolver that uses this host's system resolver. */
+    static HostResolver system() {
         return host -> {
             var addresses = new ArrayList<IpAddress>();
             for (var address : InetAddress.getAllByName(host)) {
@@ -45,11 +41,13 @@ public interface HostResolver {
     }
 
     /**
-     * Resolves all host names in parallel and returns their sorted addresses, excluding those that other hosts cannot reach. A name that does not resolve retains its previous addresses, or is omitted if it has none.
+     * Resolves all host names in parallel and returns their sorted addresses, excluding those that
+     * other hosts cannot reach. A name that does not resolve retains its previous addresses, or is
+     * omitted if it has none.
      */
     default SortedMap<String, List<IpAddress>> resolveAll(
-            Collection<String> hosts, SortedMap<String, List<IpAddress>> before) {
-        var found = new TreeMap<>(before);
+            Collection<String> hosts, SortedMap<String, List<IpAddress>> previous) {
+        var found = new TreeMap<>(previous);
         found.keySet().retainAll(hosts);
         if (hosts.isEmpty()) {
             return found;
@@ -58,19 +56,19 @@ public interface HostResolver {
         // timeout.
         var threads =
                 Executors.newFixedThreadPool(
-                        AT_ONCE, Thread.ofPlatform().daemon().name("host-names-", 1).factory());
+                        PARALLELISM, Thread.ofPlatform().daemon().name("host-names-", 1).factory());
         try {
             var names = List.copyOf(new TreeSet<>(hosts));
-            var questions = new ArrayList<Callable<List<IpAddress>>>();
-            names.forEach(name -> questions.add(() -> resolve(name)));
-            var answers = threads.invokeAll(questions, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            var lookups = new ArrayList<Callable<List<IpAddress>>>();
+            names.forEach(name -> lookups.add(() -> resolve(name)));
+            var answers = threads.invokeAll(lookups, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             for (int i = 0; i < names.size(); i++) {
-                var addresses = useful(answers.get(i));
+                var addresses = reachableAddresses(answers.get(i));
                 if (!addresses.isEmpty()) {
                     found.put(names.get(i), addresses);
                 }
             }
-        } catch (InterruptedException asked) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         } finally {
             threads.shutdownNow();
@@ -78,13 +76,13 @@ public interface HostResolver {
         return found;
     }
 
-    private static List<IpAddress> useful(Future<List<IpAddress>> answer)
+    private static List<IpAddress> reachableAddresses(Future<List<IpAddress>> answer)
             throws InterruptedException {
         try {
             return answer.isCancelled()
                     ? List.of()
                     : answer.get().stream()
-                            .filter(IpAddress::isOfUseToOthers)
+                            .filter(IpAddress::isRoutable)
                             .distinct()
                             .sorted()
                             .toList();

@@ -2,20 +2,22 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.Digests;
 
 /**
- * Computes a hash of the desired state, so that a client that changes manifests can detect when the authority has accepted them. The same objects give the same hash in every process, regardless of their source files and of the addresses to which host names resolve.
+ * Computes a hash of the desired state, so that a client that changes manifests can detect when the
+ * authority has accepted them. The same objects give the same hash in every process, regardless of
+ * their source files and of the addresses to which host names resolve.
  */
 public final class IntentHash {
     private IntentHash() {}
 
-    public static String of(LastGood good) {
-        return of(good, new ManifestTexts());
+    public static String of(LastGoodObjects good) {
+        return of(good, new ManifestTextCache());
     }
 
-    static String of(LastGood good, ManifestTexts texts) {
+    static String of(LastGoodObjects good, ManifestTextCache texts) {
         return Digests.shortHex(String.join("\n", texts.of(good)));
     }
 }

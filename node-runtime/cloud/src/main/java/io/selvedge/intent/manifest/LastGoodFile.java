@@ -4,9 +4,9 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
-import io.selvedge.intent.LastGood;
-import io.selvedge.intent.LastGood.KeptObject;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,24 +18,23 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Stores the last good objects on disk. The file has one YAML document per object, with the name of its source file, and one per host name, with its addresses. Only the file's owner may read it.
+ * Stores the last good objects on disk. The file has one YAML document per object, with the name of
+ * its source file, and one per host name, with its addresses. Only the file's owner may read it.
  */
 public record LastGoodFile(Path path) {
     private static final int LENGTH_MAX = 64 << 20;
 
-    /**
-     * Reads the stored objects, or returns an empty state if the file does not exist.
-     */
-    LastGood read() throws IOException {
+    /** Reads the stored objects, or returns an empty state if the file does not exist. */
+    LastGoodObjects read() throws IOException {
         if (!Files.exists(path)) {
-            return LastGood.NOTHING;
+            return LastGoodObjects.EMPTY;
         }
-        var objects = new TreeMap<String, KeptObject>();
+        var objects = new TreeMap<String, AcceptedObject>();
         var hosts = new TreeMap<String, List<IpAddress>>();
         try {
-            YamlField.each(
+            YamlField.forEachDocument(
                     path.toString(),
-                    SecretFile.text(SecretFile.reclaim(path), LENGTH_MAX),
+                    SecretFile.text(SecretFile.makePrivate(path), LENGTH_MAX),
                     document -> {
                         var host = document.find("host");
                         if (host == null) {
@@ -45,32 +44,33 @@ public record LastGoodFile(Path path) {
                             hosts.put(host.text(), addresses(document));
                         }
                     });
-        } catch (ManifestFault damaged) {
+        } catch (ManifestException damaged) {
             throw new IOException(damaged.getMessage(), damaged);
         }
-        return new LastGood(objects, hosts);
+        return new LastGoodObjects(objects, hosts);
     }
 
-    private static KeptObject object(YamlField document) throws ManifestFault {
+    private static AcceptedObject object(YamlField document) throws ManifestException {
         var object = new ManifestObject(document.get("object", "object: {}"), null);
-        return new KeptObject(
+        return new AcceptedObject(
                 document.get("file", "file: a.yaml").text(),
                 ManifestReader.declaration(object, _ -> {}));
     }
 
-    private static List<IpAddress> addresses(YamlField document) throws ManifestFault {
+    private static List<IpAddress> addresses(YamlField document) throws ManifestException {
         var addresses = new ArrayList<IpAddress>();
         for (var item : document.get("addresses", "addresses: []").items()) {
-            addresses.add(Literals.address(new Located<>(item.text(), item.place())));
+            addresses.add(
+                    ManifestLiterals.address(new LocatedValue<>(item.text(), item.location())));
         }
         return addresses;
     }
 
-    public void write(LastGood good) throws IOException {
-        write(good, new ManifestTexts());
+    public void write(LastGoodObjects good) throws IOException {
+        write(good, new ManifestTextCache());
     }
 
-    void write(LastGood good, ManifestTexts texts) throws IOException {
+    void write(LastGoodObjects good, ManifestTextCache texts) throws IOException {
         var all = new StringBuilder();
         var objects = texts.of(good).iterator();
         var files = texts.files(good);
@@ -86,9 +86,11 @@ public record LastGoodFile(Path path) {
         }
         good.hosts()
                 .forEach((host, addresses) -> {
-                    var texted = addresses.stream().map(IpAddress::toString).toList();
+                    var addressTexts = addresses.stream().map(IpAddress::toString).toList();
                     all.append("--- ")
-                            .append(ManifestTexts.line(Map.of("host", host, "addresses", texted)))
+                            .append(
+                                    ManifestTextCache.line(
+                                            Map.of("host", host, "addresses", addressTexts)))
                             .append('\n');
                 });
         AtomicFile.writeSecret(path, all.toString());

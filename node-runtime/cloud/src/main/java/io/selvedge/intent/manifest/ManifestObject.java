@@ -16,55 +16,53 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One object in a manifest file, not yet validated. It is either a whole document or an item of a list as printed by {@code kubectl get}.
- * @param ofList the type that an item inherits from a typed list such as {@code NodeList}; null for other objects
+ * One object in a manifest file, not yet validated. It is either a whole document or an item of a
+ * list as printed by {@code kubectl get}.
+ *
+ * @param listItemType the type that an item inherits from a typed list such as {@code NodeList};
+ *     null for other objects
  */
-public record ManifestObject(YamlField fields, @Nullable Type ofList) {
+public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
     private static final String LIST = "List";
 
-    /**
-     * The supported kinds and the {@code apiVersion} of each.
-     */
+    /** The supported kinds and the {@code apiVersion} of each. */
     static final Map<String, String> KINDS = new TreeMap<>(Map.of("Lab", "selvedge.io/v1alpha1"));
 
     static {
-        Stream.of(IntentKind.values()).forEach(kind -> KINDS.put(kind.title(), kind.apiVersion()));
+        Stream.of(IntentKind.values())
+                .forEach(kind -> KINDS.put(kind.kindName(), kind.apiVersion()));
     }
 
     private static final String DEFAULT_NAMESPACE = "default";
 
-    /**
-     * The {@code apiVersion} and {@code kind} fields of an object.
-     */
+    /** The {@code apiVersion} and {@code kind} fields of an object. */
     record Type(YamlField apiVersion, YamlField kind) {}
 
-    /**
-     * Reads the objects of a manifest file.
-     */
-    public static List<ManifestObject> of(Path file) throws IOException, ManifestFault {
+    /** Reads the objects of a manifest file. */
+    public static List<ManifestObject> of(Path file) throws IOException, ManifestException {
         var name = file.getFileName().toString();
         if (Files.size(file) > YamlField.LENGTH_MAX) {
             throw YamlField.tooLong(name);
         }
         var text = BoundedFile.text(file, YamlField.LENGTH_MAX);
         var objects = new ArrayList<ManifestObject>();
-        YamlField.each(name, text, document -> objects.addAll(of(document)));
+        YamlField.forEachDocument(name, text, document -> objects.addAll(of(document)));
         return objects;
     }
 
-    /**
-     * Returns the items of a list document, or otherwise the document itself as one object.
-     */
-    static List<ManifestObject> of(YamlField document) throws ManifestFault {
+    /** Returns the items of a list document, or otherwise the document itself as one object. */
+    static List<ManifestObject> of(YamlField document) throws ManifestException {
         var kind = document.find("kind");
         if (kind == null || !kind.isText() || !kind.text().endsWith(LIST)) {
             return List.of(new ManifestObject(document, null));
         }
-        var ofItems = kind.text().substring(0, kind.text().length() - LIST.length());
+        var itemKind = kind.text().substring(0, kind.text().length() - LIST.length());
         var type =
-                ofItems.isEmpty()
+                itemKind.isEmpty()
                         ? null
-                        : new Type(document.get("apiVersion", "apiVersion: v1"), kind.as(ofItems));
+                        : new Type(
+                                document.get("apiVersion", "apiVersion: v1"),
+                                kind.withText(itemKind));
         var items = new ArrayList<ManifestObject>();
         for (var item : document.get("items", "items: []").items()) {
             items.add(new ManifestObject(item, type));
@@ -72,28 +70,29 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
         return items;
     }
 
-    Type type() throws ManifestFault {
-        return ofList != null && fields.find("kind") == null
-                ? ofList
+    Type type() throws ManifestException {
+        return listItemType != null && fields.find("kind") == null
+                ? listItemType
                 : new Type(
                         fields.get("apiVersion", "apiVersion: selvedge.io/v1alpha1"),
                         fields.get("kind", "kind: Node"));
     }
 
-    /**
-     * Returns the object's kind, or an empty string if it is missing or invalid.
-     */
+    /** Returns the object's kind, or an empty string if it is missing or invalid. */
     public String kind() {
         try {
             var own = fields.find("kind");
-            return own != null ? own.text() : ofList == null ? "" : ofList.kind().text();
-        } catch (ManifestFault _) {
+            return own != null
+                    ? own.text()
+                    : listItemType == null ? "" : listItemType.kind().text();
+        } catch (ManifestException _) {
             return "";
         }
     }
 
     /**
-     * Returns the object's name, as {@code namespace/name} for namespaced kinds, or an empty string if it is missing or invalid.
+     * Returns the object's name, as {@code namespace/name} for namespaced kinds, or an empty string
+     * if it is missing or invalid.
      */
     public String name() {
         try {
@@ -106,21 +105,20 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
             return kind != null && kind.isNamespaced()
                     ? namespace(metadata) + "/" + name.text()
                     : name.text();
-        } catch (ManifestFault _) {
+        } catch (ManifestException _) {
             return "";
         }
     }
 
-    /**
-     * Returns the namespace in an object's metadata, or {@code default} if there is none.
-     */
-    static String namespace(YamlField metadata) throws ManifestFault {
+    /** Returns the namespace in an object's metadata, or {@code default} if there is none. */
+    static String namespace(YamlField metadata) throws ManifestException {
         var namespace = metadata.find("namespace");
-        return namespace == null ? DEFAULT_NAMESPACE : Literals.name(namespace);
+        return namespace == null ? DEFAULT_NAMESPACE : ManifestLiterals.name(namespace);
     }
 
     /**
-     * Returns the object's {@link Declaration#key}, or an empty string if its kind is unsupported or its name is missing.
+     * Returns the object's {@link Declaration#key}, or an empty string if its kind is unsupported
+     * or its name is missing.
      */
     String key() {
         return KINDS.containsKey(kind()) && !name().isEmpty()

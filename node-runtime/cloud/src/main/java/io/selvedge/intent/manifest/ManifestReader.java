@@ -3,8 +3,8 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
@@ -15,46 +15,50 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Parses the text of one manifest file into declarations and rejections. Each object yields either a declaration or its first error.
+ * Parses the text of one manifest file into declarations and rejections. Each object yields either
+ * a declaration or its first error.
  */
 public final class ManifestReader {
     private ManifestReader() {}
 
-    public static Declared.Whole read(String file, String text) {
+    public static DeclaredObjects.Snapshot read(String file, String text) {
         var declarations = new ArrayList<Declaration>();
         var rejections = new ArrayList<Rejection>();
         var documents = new AtomicInteger();
         try {
-            YamlField.each(
+            YamlField.forEachDocument(
                     file,
                     text,
                     document -> {
                         documents.incrementAndGet();
                         read(document, declarations, rejections);
                     });
-        } catch (ManifestFault notYaml) {
-            return new Declared.Whole(List.of(), List.of(new Rejection("", notYaml.error())));
+        } catch (ManifestException notYaml) {
+            return new DeclaredObjects.Snapshot(
+                    List.of(), List.of(new Rejection("", notYaml.error())));
         }
         if (documents.get() == 0) {
-            var nothing =
+            var error =
                     new SourceLocation(file, 1, 1, "")
                             .error(
                                     "contains no objects",
-                                    "delete the file if you want to remove the objects" + " that it contained");
-            rejections.add(new Rejection("", nothing));
+                                    "delete the file if you want to remove the objects"
+                                            + " that it contained");
+            rejections.add(new Rejection("", error));
         }
-        return new Declared.Whole(declarations, rejections);
+        return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 
     /**
      * Parses an object that is already structured data, as received from the Kubernetes API server.
-     * @param place the name that errors use for the object
+     *
+     * @param location the name that errors use for the object
      */
-    public static Declared.Whole read(String place, Map<String, ?> object) {
+    public static DeclaredObjects.Snapshot read(String location, Map<String, ?> object) {
         var declarations = new ArrayList<Declaration>();
         var rejections = new ArrayList<Rejection>();
-        read(YamlField.of(place, object), declarations, rejections);
-        return new Declared.Whole(declarations, rejections);
+        read(YamlField.of(location, object), declarations, rejections);
+        return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 
     private static void read(
@@ -66,30 +70,32 @@ public final class ManifestReader {
                             declaration(
                                     object,
                                     error -> rejections.add(new Rejection(object.key(), error))));
-                } catch (ManifestFault fault) {
+                } catch (ManifestException fault) {
                     rejections.add(new Rejection(object.key(), fault.error()));
                 }
             }
-        } catch (ManifestFault noObjects) {
+        } catch (ManifestException noObjects) {
             rejections.add(new Rejection("", noObjects.error()));
         }
     }
 
     /**
      * Parses one object according to its kind.
-     * @param leftOut receives an error for each part that is ignored while the rest of the object is accepted
+     *
+     * @param onIgnored receives an error for each part that is ignored while the rest of the object
+     *     is accepted
      */
-    static Declaration declaration(ManifestObject object, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
+    static Declaration declaration(ManifestObject object, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var fields = object.fields();
         var type = object.type();
         return switch (type.apiVersion().text() + " " + type.kind().text()) {
-            case "v1 Node" -> NodeManifest.read(fields, leftOut);
+            case "v1 Node" -> NodeManifest.read(fields, onIgnored);
             case "v1 Service" -> ServiceManifests.service(fields);
             case "discovery.k8s.io/v1 EndpointSlice" -> ServiceManifests.endpoints(fields);
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
-            case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, leftOut);
+            case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifests.cidrs(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
             case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifests.block(fields);
@@ -98,20 +104,22 @@ public final class ManifestReader {
         };
     }
 
-    private static ManifestFault unknown(YamlField apiVersion, YamlField kind)
-            throws ManifestFault {
-        var wanted = ManifestObject.KINDS.get(kind.text());
-        if (wanted == null) {
-            var near = DidYouMean.near(kind.text(), ManifestObject.KINDS.keySet());
+    private static ManifestException unknown(YamlField apiVersion, YamlField kind)
+            throws ManifestException {
+        var expected = ManifestObject.KINDS.get(kind.text());
+        if (expected == null) {
+            var suggestions = DidYouMean.suggestions(kind.text(), ManifestObject.KINDS.keySet());
             return kind.fault(
                     "kind '%s' of %s is not supported by Selvedge"
                             .formatted(kind.text(), apiVersion.text()),
-                    near.isEmpty()
-                            ? "use Fabric, Node, Community, Service, EndpointSlice or" + " Cluster, or move the document out of this directory"
-                            : DidYouMean.question(near));
+                    suggestions.isEmpty()
+                            ? "use Fabric, Node, Community, Service, EndpointSlice or"
+                                    + " Cluster, or move the document out of this directory"
+                            : DidYouMean.question(suggestions));
         }
         return apiVersion.fault(
-                "'%s' is not the supported apiVersion for %s".formatted(apiVersion.text(), kind.text()),
-                "use " + wanted);
+                "'%s' is not the supported apiVersion for %s"
+                        .formatted(apiVersion.text(), kind.text()),
+                "use " + expected);
     }
 }

@@ -14,9 +14,9 @@ import io.selvedge.intent.Declaration.OfNode;
 import io.selvedge.intent.Declaration.OfPool;
 import io.selvedge.intent.Declaration.OfService;
 import io.selvedge.intent.Declaration.OfServiceCidr;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -31,14 +31,13 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Converts a declaration into the shortest manifest from which {@link ManifestReader} reads the same declaration.
+ * Converts a declaration into the shortest manifest from which {@link ManifestReader} reads the
+ * same declaration.
  */
 public final class ManifestWriter {
     private ManifestWriter() {}
 
-    /**
-     * Returns a YAML manifest with one document per declaration. The output is deterministic.
-     */
+    /** Returns a YAML manifest with one document per declaration. The output is deterministic. */
     public static String text(Collection<? extends Declaration> declarations) {
         var settings =
                 DumpSettings.builder()
@@ -50,9 +49,7 @@ public final class ManifestWriter {
                 .dumpAllToString(declarations.stream().map(ManifestWriter::write).iterator());
     }
 
-    /**
-     * Returns the manifest of a declaration as nested maps and lists.
-     */
+    /** Returns the manifest of a declaration as nested maps and lists. */
     public static Map<String, Object> write(Declaration declaration) {
         return switch (declaration) {
             case OfNode node -> node(node);
@@ -73,7 +70,8 @@ public final class ManifestWriter {
             case OfBlock(var name, _, var node, var cidr) -> {
                 var spec = new TreeMap<String, Object>();
                 spec.put("cidr", cidr.value().toString());
-                putUnlessEmpty(spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST + node);
+                putUnlessEmpty(
+                        spec, "affinity", node.isEmpty() ? "" : CalicoManifests.HOST_PREFIX + node);
                 yield object(IntentKind.BLOCK, name, spec);
             }
             case OfServiceCidr(var name, _, var cidrs) ->
@@ -91,13 +89,13 @@ public final class ManifestWriter {
         }
         if (node.roles().contains(Role.CONNECTOR)) {
             labels.put(
-                    IntentAssembly.CONNECTOR_LABEL,
+                    IntentAssembler.CONNECTOR_LABEL,
                     node.roles().contains(Role.AGENT) ? NodeManifest.AS_AGENT : "");
         }
         if (node.roles().contains(Role.RELAY)) {
             labels.put(NodeManifest.RELAY, "");
         }
-        if (declared.marks().authority()) {
+        if (declared.cniMetadata().authority()) {
             labels.put(NodeManifest.AUTHORITY, "");
         }
         if (node.cloudAccess().denied()) {
@@ -116,8 +114,8 @@ public final class ManifestWriter {
             metadata.put("annotations", annotations);
         }
         var podCidrs =
-                declared.marks().subnets()
-                        ? declared.marks().given().stream().map(Cidr::toString).toList()
+                declared.cniMetadata().subnets()
+                        ? declared.cniMetadata().given().stream().map(Cidr::toString).toList()
                         : texts(declared.podCidrs());
         var object =
                 object(
@@ -153,10 +151,10 @@ public final class ManifestWriter {
                                         declared.publicHosts(),
                                         declared.node().publicPort())
                                 .texts()));
-        if (declared.marks().subnets()) {
+        if (declared.cniMetadata().subnets()) {
             annotations.put(NodeManifest.SUBNETS, String.join(",", texts(declared.podCidrs())));
         }
-        for (var tunnel : declared.marks().tunnels()) {
+        for (var tunnel : declared.cniMetadata().tunnels()) {
             annotations.put(
                     tunnel.isV6() ? NodeManifest.VXLAN_V6 : NodeManifest.VXLAN, tunnel.toString());
         }
@@ -226,7 +224,7 @@ public final class ManifestWriter {
     }
 
     private static Map<String, Object> object(IntentKind kind, String name, Map<String, ?> spec) {
-        return object(kind.apiVersion(), kind.title(), Map.of("name", name), spec);
+        return object(kind.apiVersion(), kind.kindName(), Map.of("name", name), spec);
     }
 
     static Map<String, Object> object(
@@ -235,7 +233,7 @@ public final class ManifestWriter {
                 Map.of("apiVersion", apiVersion, "kind", kind, "metadata", metadata, "spec", spec));
     }
 
-    private static List<String> texts(Collection<? extends Located<?>> located) {
+    private static List<String> texts(Collection<? extends LocatedValue<?>> located) {
         return located.stream().map(each -> each.value().toString()).toList();
     }
 }

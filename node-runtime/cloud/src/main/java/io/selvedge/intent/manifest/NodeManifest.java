@@ -3,8 +3,8 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.IntentAssembly;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
@@ -24,39 +24,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a Kubernetes {@code v1 Node}. Fields that are irrelevant to the fabric are ignored, so the output of {@code kubectl get node -o yaml} is a valid manifest.
+ * Parses a Kubernetes {@code v1 Node}. Fields that are irrelevant to the fabric are ignored, so the
+ * output of {@code kubectl get node -o yaml} is a valid manifest.
  */
 public final class NodeManifest {
-    /**
-     * The prefix of the labels that Kubernetes uses for node roles.
-     */
-    private static final String ROLE = "node-role.kubernetes.io/";
+    /** The prefix of the labels that Kubernetes uses for node roles. */
+    private static final String ROLE_PREFIX = "node-role.kubernetes.io/";
 
-    public static final String EDGE = ROLE + "edge";
+    public static final String EDGE = ROLE_PREFIX + "edge";
 
-    /**
-     * The label of a node that runs the authority alongside another CNI and is not a connector.
-     */
-    public static final String AUTHORITY = ROLE + "selvedge-authority";
+    /** The label of a node that runs the authority alongside another CNI and is not a connector. */
+    public static final String AUTHORITY = ROLE_PREFIX + "selvedge-authority";
 
     /**
-     * The value of the connector label for a connector that is a cloud agent and does not run the authority.
+     * The value of the connector label for a connector that is a cloud agent and does not run the
+     * authority.
      */
     public static final String AS_AGENT = "agent";
 
     /**
-     * The label of an edge that relays traffic within its Communities when no connector is available.
+     * The label of an edge that relays traffic within its Communities when no connector is
+     * available.
      */
-    static final String RELAY = ROLE + "selvedge-relay";
+    static final String RELAY = ROLE_PREFIX + "selvedge-relay";
 
     /**
-     * The label of a cloud agent that may join with a token. An explicit label is required, because an edge is also unlabeled when its kubelet first registers.
+     * The label of a cloud agent that may join with a token. An explicit label is required, because
+     * an edge is also unlabeled when its kubelet first registers.
      */
-    public static final String CLOUD_AGENT = ROLE + "cloud-agent";
+    public static final String CLOUD_AGENT = ROLE_PREFIX + "cloud-agent";
 
-    /**
-     * The label of an edge that FabEdge still manages. Such an edge gets no Selvedge pod.
-     */
+    /** The label of an edge that FabEdge still manages. Such an edge gets no Selvedge pod. */
     public static final String MIGRATION = "selvedge.io/migration";
 
     static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
@@ -71,17 +69,19 @@ public final class NodeManifest {
 
     private NodeManifest() {}
 
-    static Declaration read(YamlField document, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
+    static Declaration read(YamlField document, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var metadata = document.get("metadata", "metadata: { name: edge1 }");
         var nameField = metadata.get("name", "name: edge1");
-        String name = Literals.name(nameField);
+        String name = ManifestLiterals.name(nameField);
         var labels = metadata.texts("labels");
         var annotations = metadata.texts("annotations");
         var subnets = annotations.get(SUBNETS);
         var podCidrs =
-                subnets == null ? podCidrs(document.find("spec")) : Literals.listedCidrs(subnets);
-        var publicAddresses = publicAddresses(annotations, leftOut);
+                subnets == null
+                        ? podCidrs(document.find("spec"))
+                        : ManifestLiterals.listedCidrs(subnets);
+        var publicAddresses = publicAddresses(annotations, onIgnored);
         var node =
                 new NodeIntent(
                         name,
@@ -90,7 +90,7 @@ public final class NodeManifest {
                         label(labels, SITE),
                         label(labels, ZONE),
                         label(labels, REGION),
-                        Located.values(podCidrs),
+                        LocatedValue.values(podCidrs),
                         publicAddresses.addresses(),
                         new TreeSet<>(),
                         new CloudAccess(
@@ -100,30 +100,31 @@ public final class NodeManifest {
         var tunnels =
                 Stream.of(VXLAN, IPIP, VXLAN_V6)
                         .flatMap(key -> Stream.ofNullable(annotations.get(key)))
-                        .map(Located::value)
+                        .map(LocatedValue::value)
                         .toList();
         boolean annotated = subnets != null && !podCidrs.isEmpty();
         var marks =
-                new Declaration.Marks(
+                new Declaration.CniMetadata(
                         labels.containsKey(AUTHORITY),
                         annotated,
                         annotated
-                                ? List.copyOf(Located.values(podCidrs(document.find("spec"))))
+                                ? List.copyOf(LocatedValue.values(podCidrs(document.find("spec"))))
                                 : List.of(),
                         firstOfEachFamily(tunnels));
         return new Declaration.OfNode(
-                node, nameField.place(), podCidrs, publicAddresses.hosts(), marks);
+                node, nameField.location(), podCidrs, publicAddresses.hosts(), marks);
     }
 
     /**
-     * Returns whether the label denies access to the cloud. Any value other than {@code true} denies access, because a user who sets the label probably intends a restriction.
+     * Returns whether the label denies access to the cloud. Any value other than {@code true}
+     * denies access, because a user who sets the label probably intends a restriction.
      */
-    private static boolean isDenied(@Nullable Located<String> label) {
+    private static boolean isDenied(@Nullable LocatedValue<String> label) {
         return label != null && !label.value().equals("true");
     }
 
     private static List<IpAddress> internalAddresses(@Nullable YamlField status)
-            throws ManifestFault {
+            throws ManifestException {
         var texts = new ArrayList<String>();
         for (var item : status == null ? List.<YamlField>of() : status.items("addresses")) {
             var type = item.find("type");
@@ -141,7 +142,7 @@ public final class NodeManifest {
             try {
                 var address = IpAddress.parse(text);
                 byFamily.putIfAbsent(address.isV6(), address);
-            } catch (IllegalArgumentException none) {
+            } catch (IllegalArgumentException invalid) {
                 // Other programs write these values, so an invalid one must not cause the node to
                 // be rejected.
             }
@@ -149,16 +150,19 @@ public final class NodeManifest {
         return List.copyOf(byFamily.values());
     }
 
-    private static String uid(YamlField metadata) throws ManifestFault {
+    private static String uid(YamlField metadata) throws ManifestException {
         var uid = metadata.find("uid");
-        return uid == null ? "" : Literals.labelValue(new Located<>(uid.text(), uid.place()));
+        return uid == null
+                ? ""
+                : ManifestLiterals.labelValue(new LocatedValue<>(uid.text(), uid.location()));
     }
 
-    private static SortedSet<Role> roles(Map<String, Located<String>> labels) throws ManifestFault {
+    private static SortedSet<Role> roles(Map<String, LocatedValue<String>> labels)
+            throws ManifestException {
         boolean edge = labels.containsKey(EDGE);
-        var connector = labels.get(IntentAssembly.CONNECTOR_LABEL);
+        var connector = labels.get(IntentAssembler.CONNECTOR_LABEL);
         if (!edge && connector == null) {
-            refuseMisspelled(labels);
+            rejectMisspelledRole(labels);
         }
         var roles = new TreeSet<Role>();
         boolean agent = connector != null && connector.value().equals(AS_AGENT);
@@ -168,7 +172,7 @@ public final class NodeManifest {
         }
         if (connector != null) {
             if (edge) {
-                throw new ManifestFault(
+                throw new ManifestException(
                         connector,
                         "conflicts with the label " + EDGE,
                         "remove one of the two labels: a connector must be a cloud node");
@@ -179,44 +183,50 @@ public final class NodeManifest {
     }
 
     /**
-     * Rejects a role label that looks like a misspelling of {@code edge}. Other unknown roles are ignored.
+     * Rejects a role label that looks like a misspelling of {@code edge}. Other unknown roles are
+     * ignored.
      */
-    private static void refuseMisspelled(Map<String, Located<String>> labels) throws ManifestFault {
+    private static void rejectMisspelledRole(Map<String, LocatedValue<String>> labels)
+            throws ManifestException {
         for (var label : labels.entrySet()) {
-            var role = label.getKey().replace(ROLE, "").toLowerCase(Locale.ROOT);
-            if (label.getKey().startsWith(ROLE)
-                    && !DidYouMean.near(role, List.of("edge")).isEmpty()) {
-                throw new ManifestFault(
+            var role = label.getKey().replace(ROLE_PREFIX, "").toLowerCase(Locale.ROOT);
+            if (label.getKey().startsWith(ROLE_PREFIX)
+                    && !DidYouMean.suggestions(role, List.of("edge")).isEmpty()) {
+                throw new ManifestException(
                         label.getValue(),
-                        "is not a role that Selvedge knows, so this node would be" + " treated as a cloud node",
+                        "is not a role that Selvedge knows, so this node would be"
+                                + " treated as a cloud node",
                         DidYouMean.question(List.of(EDGE)));
             }
         }
     }
 
     /**
-     * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs from the Fabric's pod pools.
+     * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs
+     * from the Fabric's pod pools.
      */
-    private static List<Located<Cidr>> podCidrs(@Nullable YamlField spec) throws ManifestFault {
-        var one = spec == null ? null : spec.find("podCIDR");
-        var many = spec == null ? null : spec.find("podCIDRs");
-        if (one == null) {
-            return many == null ? List.of() : several(many);
+    private static List<LocatedValue<Cidr>> podCidrs(@Nullable YamlField spec)
+            throws ManifestException {
+        var single = spec == null ? null : spec.find("podCIDR");
+        var list = spec == null ? null : spec.find("podCIDRs");
+        if (single == null) {
+            return list == null ? List.of() : nonEmptyCidrs(list);
         }
-        var first = Literals.cidr(one);
-        if (many == null) {
+        var first = ManifestLiterals.cidr(single);
+        if (list == null) {
             return List.of(first);
         }
-        var cidrs = several(many);
+        var cidrs = nonEmptyCidrs(list);
         if (!cidrs.getFirst().value().equals(first.value())) {
-            throw one.fault(
-                    "differs from podCIDRs[0], which is " + cidrs.getFirst().value(), "remove podCIDR");
+            throw single.fault(
+                    "differs from podCIDRs[0], which is " + cidrs.getFirst().value(),
+                    "remove podCIDR");
         }
         return cidrs;
     }
 
-    private static List<Located<Cidr>> several(YamlField list) throws ManifestFault {
-        var cidrs = Literals.cidrs(list);
+    private static List<LocatedValue<Cidr>> nonEmptyCidrs(YamlField list) throws ManifestException {
+        var cidrs = ManifestLiterals.cidrs(list);
         if (cidrs.isEmpty()) {
             throw list.fault("is empty", "give the node a pod CIDR, such as [10.244.1.0/24]");
         }
@@ -224,15 +234,15 @@ public final class NodeManifest {
     }
 
     private static PublicAddresses publicAddresses(
-            Map<String, Located<String>> annotations, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
+            Map<String, LocatedValue<String>> annotations, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var annotation = annotations.get(PUBLIC_ADDRESSES);
-        return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), leftOut);
+        return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), onIgnored);
     }
 
-    private static String label(Map<String, Located<String>> labels, String key)
-            throws ManifestFault {
+    private static String label(Map<String, LocatedValue<String>> labels, String key)
+            throws ManifestException {
         var label = labels.get(key);
-        return label == null ? "" : Literals.labelValue(label);
+        return label == null ? "" : ManifestLiterals.labelValue(label);
     }
 }

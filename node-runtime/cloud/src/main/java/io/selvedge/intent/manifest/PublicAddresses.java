@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -15,11 +15,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The public addresses of a node, parsed from a comma-separated list of IP addresses and host names. A trailing comma is allowed.
+ * The public addresses of a node, parsed from a comma-separated list of IP addresses and host
+ * names. A trailing comma is allowed.
+ *
  * @param hosts the host names, which have not been resolved yet
- * @param port the port shared by all entries, as in {@code 203.0.113.7:4501} or {@code [2001:db8::7]:4501}; 0 for the standard IKE port
+ * @param port the port shared by all entries, as in {@code 203.0.113.7:4501} or {@code
+ *     [2001:db8::7]:4501}; 0 for the standard IKE port
  */
-record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, int port) {
+record PublicAddresses(List<IpAddress> addresses, List<LocatedValue<String>> hosts, int port) {
     private static final int NAME_LENGTH_MAX = 253;
     private static final Pattern HOST =
             Pattern.compile(
@@ -32,48 +35,49 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         hosts = List.copyOf(hosts);
     }
 
-    /**
-     * One entry of the list, split into host and port. The port is 0 if none is given.
-     */
-    private record Written(Located<String> host, int port) {
-        static Written of(Located<String> text) throws ManifestFault {
+    /** One entry of the list, split into host and port. The port is 0 if none is given. */
+    private record HostAndPort(LocatedValue<String> host, int port) {
+        static HostAndPort of(LocatedValue<String> text) throws ManifestException {
             var parts = WITH_PORT.matcher(text.value());
             if (!parts.matches()) {
-                return new Written(text, 0);
+                return new HostAndPort(text, 0);
             }
             int port = Integer.parseInt(parts.group(3));
             if (port < 1 || port > PORT_MAX) {
-                throw new ManifestFault(
+                throw new ManifestException(
                         text,
                         "'%s' has an invalid port".formatted(text.value()),
                         "use a port from 1 to " + PORT_MAX);
             }
             var host = Objects.requireNonNullElse(parts.group(1), parts.group(2));
-            return new Written(new Located<>(host, text.place()), port);
+            return new HostAndPort(new LocatedValue<>(host, text.location()), port);
         }
     }
 
     /**
-     * Parses lists of public addresses. Tunnels to a node are initiated on a single port: the standard port if any entry has no port, and otherwise the port of the first entry.
-     * @param leftOut receives an error for each entry that is ignored because it has a different port
+     * Parses lists of public addresses. Tunnels to a node are initiated on a single port: the
+     * standard port if any entry has no port, and otherwise the port of the first entry.
+     *
+     * @param onIgnored receives an error for each entry that is ignored because it has a different
+     *     port
      */
-    static PublicAddresses of(List<Located<String>> texts, Consumer<ManifestError> leftOut)
-            throws ManifestFault {
+    static PublicAddresses of(List<LocatedValue<String>> texts, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var all = split(texts);
         int port =
-                all.isEmpty() || all.stream().anyMatch(one -> one.port() == 0)
+                all.isEmpty() || all.stream().anyMatch(entry -> entry.port() == 0)
                         ? 0
                         : all.getFirst().port();
         var addresses = new ArrayList<IpAddress>();
-        var hosts = new ArrayList<Located<String>>();
-        for (var one : all) {
-            var name = one.host().value().toLowerCase(Locale.ROOT);
-            if (one.port() != port && !(port == 0 && one.port() == Connection.IKE_PORT)) {
-                leftOut.accept(otherPort(one));
+        var hosts = new ArrayList<LocatedValue<String>>();
+        for (var entry : all) {
+            var name = entry.host().value().toLowerCase(Locale.ROOT);
+            if (entry.port() != port && !(port == 0 && entry.port() == Connection.IKE_PORT)) {
+                onIgnored.accept(portMismatch(entry));
             } else if (name.length() <= NAME_LENGTH_MAX && HOST.matcher(name).matches()) {
-                hosts.add(new Located<>(name, one.host().place()));
+                hosts.add(new LocatedValue<>(name, entry.host().location()));
             } else {
-                addresses.add(address(one.host()));
+                addresses.add(address(entry.host()));
             }
         }
         return new PublicAddresses(addresses, hosts, port);
@@ -83,9 +87,7 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         return addresses.isEmpty() && hosts.isEmpty();
     }
 
-    /**
-     * Returns the entries in the format in which they are parsed.
-     */
+    /** Returns the entries in the format in which they are parsed. */
     List<String> texts() {
         return Stream.concat(
                         addresses.stream()
@@ -93,36 +95,38 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
                                         port != 0 && each.isV6()
                                                 ? "[" + each + "]"
                                                 : each.toString()),
-                        hosts.stream().map(Located::value))
+                        hosts.stream().map(LocatedValue::value))
                 .map(each -> port == 0 ? each : each + ":" + port)
                 .toList();
     }
 
-    private static List<Written> split(List<Located<String>> texts) throws ManifestFault {
-        var all = new ArrayList<Written>();
+    private static List<HostAndPort> split(List<LocatedValue<String>> texts)
+            throws ManifestException {
+        var all = new ArrayList<HostAndPort>();
         for (var text : texts) {
             for (var part : text.value().split(",", -1)) {
                 if (!part.isBlank()) {
-                    all.add(Written.of(new Located<>(part.strip(), text.place())));
+                    all.add(HostAndPort.of(new LocatedValue<>(part.strip(), text.location())));
                 }
             }
         }
         return all;
     }
 
-    private static ManifestError otherPort(Written one) {
-        return one.host()
-                .place()
+    private static ManifestError portMismatch(HostAndPort entry) {
+        return entry.host()
+                .location()
                 .error(
-                        ("'%s' is ignored because its port %d differs from the port" + " of another address of the node")
-                                .formatted(one.host().value(), one.port()),
+                        ("'%s' is ignored because its port %d differs from the port"
+                                        + " of another address of the node")
+                                .formatted(entry.host().value(), entry.port()),
                         "use the same port for all addresses, or no port");
     }
 
-    private static IpAddress address(Located<String> text) throws ManifestFault {
-        var address = Literals.address(text);
-        if (!address.isOfUseToOthers()) {
-            throw new ManifestFault(
+    private static IpAddress address(LocatedValue<String> text) throws ManifestException {
+        var address = ManifestLiterals.address(text);
+        if (!address.isRoutable()) {
+            throw new ManifestException(
                     text,
                     "'%s' is not reachable from other hosts".formatted(text.value()),
                     "use an address at which other nodes can reach this node");

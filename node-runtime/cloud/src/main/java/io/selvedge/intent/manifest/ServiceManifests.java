@@ -3,7 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
@@ -22,43 +22,42 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses Kubernetes {@code Service}, {@code EndpointSlice} and {@code ServiceCIDR} objects. Fields that are irrelevant to the fabric are ignored, so the output of {@code kubectl get -o yaml} is a valid manifest.
+ * Parses Kubernetes {@code Service}, {@code EndpointSlice} and {@code ServiceCIDR} objects. Fields
+ * that are irrelevant to the fabric are ignored, so the output of {@code kubectl get -o yaml} is a
+ * valid manifest.
  */
 final class ServiceManifests {
-    /**
-     * The label that links an EndpointSlice to its Service.
-     */
+    /** The label that links an EndpointSlice to its Service. */
     static final String SERVICE_NAME = "kubernetes.io/service-name";
 
     static final String HEADLESS = "None";
     private static final Set<String> PROTOCOLS = Set.of("TCP", "UDP", "SCTP");
 
     /**
-     * The Service annotation that routes traffic to the nearest pods. Its value lists the topology levels to try.
+     * The Service annotation that routes traffic to the nearest pods. Its value lists the topology
+     * levels to try.
      */
     static final String NEAREST = "selvedge.io/nearest";
 
-    /**
-     * FabEdge's label for a Service that has DNS names in the {@code global} zone.
-     */
+    /** FabEdge's label for a Service that has DNS names in the {@code global} zone. */
     static final String GLOBAL = "fabedge.io/global-service";
 
-    private static final int AFFINITY_SECONDS = 10_800;
+    private static final int DEFAULT_AFFINITY_SECONDS = 10_800;
     private static final int AFFINITY_SECONDS_MAX = 86_400;
     private static final int PORT_MAX = 0xffff;
 
     private ServiceManifests() {}
 
-    static Declaration cidrs(YamlField document) throws ManifestFault {
+    static Declaration cidrs(YamlField document) throws ManifestException {
         var name = document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
         var cidrs =
                 document.get("spec", "spec: { cidrs: [10.96.0.0/16] }")
                         .get("cidrs", "cidrs: [10.96.0.0/16]");
         return new Declaration.OfServiceCidr(
-                Literals.name(name), name.place(), Literals.cidrs(cidrs));
+                ManifestLiterals.name(name), name.location(), ManifestLiterals.cidrs(cidrs));
     }
 
-    static Declaration service(YamlField document) throws ManifestFault {
+    static Declaration service(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { clusterIP: 10.96.0.5, ports: [{ port: 80 }] }");
@@ -90,14 +89,14 @@ final class ServiceManifests {
         return new Declaration.OfService(
                 new ServiceSpec(
                         ManifestObject.namespace(metadata),
-                        Literals.name(name),
-                        addresses.stream().map(Located::value).toList(),
+                        ManifestLiterals.name(name),
+                        addresses.stream().map(LocatedValue::value).toList(),
                         ports,
                         affinitySeconds(spec),
                         nearness.isEmpty() ? Distribution.EVEN : Distribution.NEAREST,
                         new TreeSet<>(),
                         options),
-                name.place(),
+                name.location(),
                 addresses,
                 // The Kubernetes API specifies that unknown values are ignored.
                 switch (spec.text("trafficDistribution")) {
@@ -107,37 +106,37 @@ final class ServiceManifests {
                 });
     }
 
-    private static boolean isGlobal(YamlField metadata) throws ManifestFault {
+    private static boolean isGlobal(YamlField metadata) throws ManifestException {
         var labels = metadata.find("labels");
         return labels != null && labels.text(GLOBAL).equals("true");
     }
 
-    private static List<Nearness> nearness(YamlField metadata) throws ManifestFault {
+    private static List<Nearness> nearness(YamlField metadata) throws ManifestException {
         var annotations = metadata.find("annotations");
         var field = annotations == null ? null : annotations.find(NEAREST);
         var steps = new ArrayList<Nearness>();
         if (field != null) {
-            for (var word :
+            for (var level :
                     Stream.of(field.text().split(",", -1))
                             .filter(each -> !each.isBlank())
                             .toList()) {
                 steps.add(
                         Stream.of(Nearness.values())
                                 .filter(step ->
-                                        step.toString().equals(word.strip())
+                                        step.toString().equals(level.strip())
                                                 && !steps.contains(step))
                                 .findFirst()
                                 .orElseThrow(() ->
                                         field.fault(
                                                 "'%s' is not a topology level, or is listed twice"
-                                                        .formatted(word.strip()),
+                                                        .formatted(level.strip()),
                                                 "use node,site,zone,region,all or a subset of these")));
             }
         }
         return steps;
     }
 
-    private static boolean isLocal(YamlField spec, String policy) throws ManifestFault {
+    private static boolean isLocal(YamlField spec, String policy) throws ManifestException {
         return switch (spec.text(policy)) {
             case "", "Cluster" -> false;
             case "Local" -> true;
@@ -147,10 +146,9 @@ final class ServiceManifests {
         };
     }
 
-    /**
-     * Returns the cluster IPs of a Service. Headless and ExternalName Services have none.
-     */
-    private static List<Located<IpAddress>> clusterIps(YamlField spec) throws ManifestFault {
+    /** Returns the cluster IPs of a Service. Headless and ExternalName Services have none. */
+    private static List<LocatedValue<IpAddress>> clusterIps(YamlField spec)
+            throws ManifestException {
         if (spec.text("type").equals("ExternalName")) {
             return List.of();
         }
@@ -159,24 +157,28 @@ final class ServiceManifests {
                 several.isEmpty()
                         ? List.of(spec.get("clusterIP", "clusterIP: 10.96.0.5, or None"))
                         : several;
-        var addresses = new ArrayList<Located<IpAddress>>();
+        var addresses = new ArrayList<LocatedValue<IpAddress>>();
         for (var field : all) {
             if (field.text().equals(HEADLESS)) {
                 continue;
             }
-            var address = Literals.address(new Located<>(field.text(), field.place()));
+            var address =
+                    ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
             if (addresses.stream().anyMatch(other -> other.value().isV6() == address.isV6())) {
-                throw field.fault("is a second address of the same IP family", "specify at most one IPv4 and one IPv6 address");
+                throw field.fault(
+                        "is a second address of the same IP family",
+                        "specify at most one IPv4 and one IPv6 address");
             }
-            addresses.add(new Located<>(address, field.place()));
+            addresses.add(new LocatedValue<>(address, field.location()));
         }
         return addresses;
     }
 
-    private static Port port(YamlField item) throws ManifestFault {
+    private static Port port(YamlField item) throws ManifestException {
         var protocol = item.text("protocol");
         if (!protocol.isEmpty() && !PROTOCOLS.contains(protocol)) {
-            throw item.fault("'%s' is not a supported protocol".formatted(protocol), "use TCP, UDP or SCTP");
+            throw item.fault(
+                    "'%s' is not a supported protocol".formatted(protocol), "use TCP, UDP or SCTP");
         }
         int port = number(item.get("port", "port: 80"), PORT_MAX);
         var target = item.find("targetPort");
@@ -189,7 +191,7 @@ final class ServiceManifests {
                 node == null ? 0 : number(node, PORT_MAX));
     }
 
-    private static int affinitySeconds(YamlField spec) throws ManifestFault {
+    private static int affinitySeconds(YamlField spec) throws ManifestException {
         var affinity = spec.find("sessionAffinity");
         if (affinity == null || affinity.text().equals("None")) {
             return 0;
@@ -200,27 +202,29 @@ final class ServiceManifests {
         var config = spec.find("sessionAffinityConfig");
         var client = config == null ? null : config.find("clientIP");
         var seconds = client == null ? null : client.find("timeoutSeconds");
-        return seconds == null ? AFFINITY_SECONDS : number(seconds, AFFINITY_SECONDS_MAX);
+        return seconds == null ? DEFAULT_AFFINITY_SECONDS : number(seconds, AFFINITY_SECONDS_MAX);
     }
 
     /**
-     * Parses an EndpointSlice. Pods are included whether or not they are ready, because their own nodes have better information: on a node that is cut off from the API server, pods are marked unready although they still work.
+     * Parses an EndpointSlice. Pods are included whether or not they are ready, because their own
+     * nodes have better information: on a node that is cut off from the API server, pods are marked
+     * unready although they still work.
      */
-    static Declaration endpoints(YamlField document) throws ManifestFault {
+    static Declaration endpoints(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
         var name = metadata.get("name", "name: till-1");
         var namespace = ManifestObject.namespace(metadata);
         var labels = metadata.find("labels");
         var service = labels == null ? "" : labels.text(SERVICE_NAME);
         return new Declaration.OfEndpoints(
-                namespace + "/" + Literals.name(name),
-                name.place(),
+                namespace + "/" + ManifestLiterals.name(name),
+                name.location(),
                 namespace + "/" + service,
                 targets(document),
                 pods(document));
     }
 
-    private static SortedMap<String, Integer> targets(YamlField document) throws ManifestFault {
+    private static SortedMap<String, Integer> targets(YamlField document) throws ManifestException {
         var targets = new TreeMap<String, Integer>();
         for (var item : document.items("ports")) {
             var port = item.find("port");
@@ -231,7 +235,8 @@ final class ServiceManifests {
         return targets;
     }
 
-    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document) throws ManifestFault {
+    private static SortedMap<String, SortedSet<Pod>> pods(YamlField document)
+            throws ManifestException {
         var pods = new TreeMap<String, SortedSet<Pod>>();
         for (var endpoint :
                 document.text("addressType").equals("FQDN")
@@ -240,7 +245,7 @@ final class ServiceManifests {
             var target = endpoint.find("targetRef");
             var name =
                     target != null && target.text("kind").equals("Pod")
-                            ? Literals.name(target.get("name", "name: till-0"))
+                            ? ManifestLiterals.name(target.get("name", "name: till-0"))
                             : "";
             var node = endpoint.text("nodeName");
             // Kubernetes defines no meaning for any address but the first.
@@ -255,17 +260,19 @@ final class ServiceManifests {
         return pods;
     }
 
-    private static IpAddress address(YamlField field) throws ManifestFault {
-        var address = Literals.address(new Located<>(field.text(), field.place()));
-        if (!address.isOfUseToOthers()) {
+    private static IpAddress address(YamlField field) throws ManifestException {
+        var address = ManifestLiterals.address(new LocatedValue<>(field.text(), field.location()));
+        if (!address.isRoutable()) {
             throw field.fault(
-                    address + " is a loopback, link-local or similar address that other hosts" + " cannot reach",
+                    address
+                            + " is a loopback, link-local or similar address that other hosts"
+                            + " cannot reach",
                     "use the endpoint's routable address");
         }
         return address;
     }
 
-    private static ServiceSpec.Traits traits(YamlField endpoint) throws ManifestFault {
+    private static ServiceSpec.Traits traits(YamlField endpoint) throws ManifestException {
         var conditions = endpoint.find("conditions");
         var condition =
                 conditions == null || conditions.flag("ready", true)
@@ -283,7 +290,8 @@ final class ServiceManifests {
                 new TreeMap<>());
     }
 
-    private static List<String> names(@Nullable YamlField hints, String kind) throws ManifestFault {
+    private static List<String> names(@Nullable YamlField hints, String kind)
+            throws ManifestException {
         var names = new ArrayList<String>();
         for (var hint : hints == null ? List.<YamlField>of() : hints.items(kind)) {
             names.add(hint.get("name", "name: a").text());
@@ -291,7 +299,7 @@ final class ServiceManifests {
         return names;
     }
 
-    private static int number(YamlField field, int max) throws ManifestFault {
+    private static int number(YamlField field, int max) throws ManifestException {
         int number = field.number();
         if (number < 1 || number > max) {
             throw field.fault(number + " is out of range", "use a number from 1 to " + max);

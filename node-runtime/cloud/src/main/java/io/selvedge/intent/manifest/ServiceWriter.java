@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Converts Service and EndpointSlice declarations back into the manifests that {@link ServiceManifests} parses.
+ * Converts Service and EndpointSlice declarations back into the manifests that {@link
+ * ServiceManifests} parses.
  */
 final class ServiceWriter {
     private ServiceWriter() {}
@@ -156,9 +157,7 @@ final class ServiceWriter {
                 Map.of("namespace", id.substring(0, slash), "name", id.substring(slash + 1)));
     }
 
-    /**
-     * Adds a field unless its value is empty, zero or false.
-     */
+    /** Adds a field unless its value is empty, zero or false. */
     private static void put(Map<String, Object> fields, String name, Object value) {
         if (!List.of("", 0, false, List.of(), Map.of()).contains(value)) {
             fields.put(name, value);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
@@ -31,36 +31,33 @@ import org.snakeyaml.engine.v2.representer.StandardRepresenter;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 /**
- * A field of a YAML document, together with its path from the document root. Every error about the field includes the file, the line, the path and a suggested fix.
+ * A field of a YAML document, together with its path from the document root. Every error about the
+ * field includes the file, the line, the path and a suggested fix.
  */
 public record YamlField(String file, String path, Node node) {
-    /**
-     * The maximum size of a manifest file, in bytes.
-     */
+    /** The maximum size of a manifest file, in bytes. */
     public static final int LENGTH_MAX = 4 << 20;
 
-    /**
-     * Returns the error for a file that exceeds the size limit.
-     */
-    public static ManifestFault tooLong(String file) {
-        return new ManifestFault(
+    /** Returns the error for a file that exceeds the size limit. */
+    public static ManifestException tooLong(String file) {
+        return new ManifestException(
                 new SourceLocation(file, 1, 1, "")
                         .error(
                                 "is larger than %d MiB".formatted(LENGTH_MAX >> 20),
                                 "split it into several files"));
     }
 
-    /**
-     * Receives the YAML documents of a file, one at a time.
-     */
-    interface Reader {
-        void read(YamlField document) throws ManifestFault;
+    /** Receives the YAML documents of a file, one at a time. */
+    interface DocumentHandler {
+        void read(YamlField document) throws ManifestException;
     }
 
     /**
-     * Parses a text and passes each non-empty document to the reader. Documents are parsed one at a time, because together they might not fit in memory. JSON is parsed as a subset of YAML.
+     * Parses a text and passes each non-empty document to the reader. Documents are parsed one at a
+     * time, because together they might not fit in memory. JSON is parsed as a subset of YAML.
      */
-    static void each(String file, String text, Reader reader) throws ManifestFault {
+    static void forEachDocument(String file, String text, DocumentHandler reader)
+            throws ManifestException {
         // Buffer the whole text: the time to parse a long token grows quadratically with the number
         // of buffer refills.
         var settings =
@@ -80,14 +77,14 @@ public record YamlField(String file, String path, Node node) {
                     reader.read(new YamlField(file, "", node));
                 }
             }
-        } catch (BoundedParser.Exceeded limit) {
-            throw new ManifestFault(
-                    placeOf(file, "", limit.getProblemMark())
+        } catch (BoundedParser.LimitExceeded limit) {
+            throw new ManifestException(
+                    locationOf(file, "", limit.getProblemMark())
                             .error(
                                     limit.getProblem(),
                                     "split it into several flat documents without aliases"));
         } catch (MarkedYamlEngineException syntax) {
-            throw notYaml(placeOf(file, "", syntax.getProblemMark()), syntax.getProblem());
+            throw notYaml(locationOf(file, "", syntax.getProblemMark()), syntax.getProblem());
         } catch (YamlEngineException other) {
             throw notYaml(new SourceLocation(file, 1, 1, ""), other.getMessage());
         }
@@ -101,38 +98,36 @@ public record YamlField(String file, String path, Node node) {
         return new YamlField(file, "", plain.represent(object));
     }
 
-    public SourceLocation place() {
-        return placeOf(node, path);
+    public SourceLocation location() {
+        return locationOf(node, path);
     }
 
-    public ManifestFault fault(String problem, String fix) {
-        return new ManifestFault(place().error(problem, fix));
+    public ManifestException fault(String problem, String fix) {
+        return new ManifestException(location().error(problem, fix));
     }
 
-    /**
-     * Returns the named field of this mapping, or null if the field is absent or null.
-     */
-    public @Nullable YamlField find(String name) throws ManifestFault {
+    /** Returns the named field of this mapping, or null if the field is absent or null. */
+    public @Nullable YamlField find(String name) throws ManifestException {
         var found = fields().get(name);
         return found == null || found.isNull() ? null : found;
     }
 
-/**
-     * Returns the named field of this mapping, and throws if it is absent or null. The example is shown in the error as the suggested fix.
+    /**
+     * Returns the named field of this mapping, and throws if it is absent or null. The example is
+     * shown in the error as the suggested fix.
      */
-    public YamlField get(String name, String example) throws ManifestFault {
+    public YamlField get(String name, String example) throws ManifestException {
         var found = find(name);
         if (found == null) {
-            throw new ManifestFault(
-                    placeOf(node, child(name)).error("is missing", "add it, for example " + example));
+            throw new ManifestException(
+                    locationOf(node, child(name))
+                            .error("is missing", "add it, for example " + example));
         }
         return found;
     }
 
-    /**
-     * Returns the fields of this mapping in document order. A duplicate key is an error.
-     */
-    SequencedMap<String, YamlField> fields() throws ManifestFault {
+    /** Returns the fields of this mapping in document order. A duplicate key is an error. */
+    SequencedMap<String, YamlField> fields() throws ManifestException {
         if (!(node instanceof MappingNode mapping)) {
             throw wrongType("a mapping");
         }
@@ -144,8 +139,9 @@ public record YamlField(String file, String path, Node node) {
             String name = key.getValue();
             var field = new YamlField(file, child(name), entry.getValueNode());
             if (fields.put(name, field) != null) {
-                throw new ManifestFault(
-                        placeOf(key, child(name)).error("is defined twice", "remove one of the two"));
+                throw new ManifestException(
+                        locationOf(key, child(name))
+                                .error("is defined twice", "remove one of the two"));
             }
         }
         return fields;
@@ -154,39 +150,36 @@ public record YamlField(String file, String path, Node node) {
     /**
      * Checks that this mapping has only the given fields, and throws for the first unknown field.
      */
-    YamlField only(Set<String> known) throws ManifestFault {
-        var others = others(known);
-        if (!others.isEmpty()) {
-            throw others.getFirst();
+    YamlField allowOnly(Set<String> known) throws ManifestException {
+        var unknownFields = unknownFields(known);
+        if (!unknownFields.isEmpty()) {
+            throw unknownFields.getFirst();
         }
         return this;
     }
 
-    /**
-     * Returns an error for each field of this mapping that is not among the given fields.
-     */
-    public List<ManifestFault> others(Set<String> known) throws ManifestFault {
-        var others = new ArrayList<ManifestFault>();
+    /** Returns an error for each field of this mapping that is not among the given fields. */
+    public List<ManifestException> unknownFields(Set<String> known) throws ManifestException {
+        var unknownFields = new ArrayList<ManifestException>();
         for (var field : fields().entrySet()) {
             if (!known.contains(field.getKey())) {
-                others.add(
-                        field.getValue()
-                                .fault("is not a known field", fix(field.getKey(), known)));
+                unknownFields.add(
+                        field.getValue().fault("is not a known field", fix(field.getKey(), known)));
             }
         }
-        return others;
+        return unknownFields;
     }
 
-    private String fix(String unknown, Set<String> known) throws ManifestFault {
+    private String fix(String unknown, Set<String> known) throws ManifestException {
         var missing = new TreeSet<>(known);
         missing.removeAll(fields().keySet());
-        var near = DidYouMean.near(unknown, missing);
-        return near.isEmpty()
+        var suggestions = DidYouMean.suggestions(unknown, missing);
+        return suggestions.isEmpty()
                 ? "remove it; the known fields are: " + String.join(", ", new TreeSet<>(known))
-                : DidYouMean.question(near);
+                : DidYouMean.question(suggestions);
     }
 
-    public List<YamlField> items() throws ManifestFault {
+    public List<YamlField> items() throws ManifestException {
         if (!(node instanceof SequenceNode sequence)) {
             throw wrongType("a list");
         }
@@ -201,10 +194,8 @@ public record YamlField(String file, String path, Node node) {
         return node instanceof ScalarNode && node.getTag().equals(Tag.STR);
     }
 
-    /**
-     * Returns a field with the same location and the given string as its value.
-     */
-    YamlField as(String text) {
+    /** Returns a field with the same location and the given string as its value. */
+    YamlField withText(String text) {
         return new YamlField(
                 file,
                 path,
@@ -217,14 +208,14 @@ public record YamlField(String file, String path, Node node) {
                         node.getEndMark()));
     }
 
-    public String text() throws ManifestFault {
+    public String text() throws ManifestException {
         if (node instanceof ScalarNode scalar && scalar.getTag().equals(Tag.STR)) {
             return scalar.getValue();
         }
         throw wrongType("text");
     }
 
-    int number() throws ManifestFault {
+    int number() throws ManifestException {
         if (node instanceof ScalarNode scalar && scalar.getTag().equals(Tag.INT)) {
             try {
                 return Integer.parseInt(scalar.getValue());
@@ -235,7 +226,7 @@ public record YamlField(String file, String path, Node node) {
         throw wrongType("a number");
     }
 
-    public boolean flag() throws ManifestFault {
+    public boolean flag() throws ManifestException {
         if (node instanceof ScalarNode scalar) {
             if (scalar.getTag().equals(Tag.BOOL)) {
                 return Boolean.parseBoolean(scalar.getValue());
@@ -246,38 +237,39 @@ public record YamlField(String file, String path, Node node) {
     }
 
     /**
-     * Returns this field as a map of strings, such as labels. As in Kubernetes, a null value is read as an empty string.
+     * Returns this field as a map of strings, such as labels. As in Kubernetes, a null value is
+     * read as an empty string.
      */
-    Map<String, Located<String>> texts() throws ManifestFault {
-        var texts = new LinkedHashMap<String, Located<String>>();
+    Map<String, LocatedValue<String>> texts() throws ManifestException {
+        var texts = new LinkedHashMap<String, LocatedValue<String>>();
         for (var field : fields().entrySet()) {
             var value = field.getValue();
             String text = value.isNull() ? "" : value.text();
-            texts.put(field.getKey(), new Located<>(text, value.place()));
+            texts.put(field.getKey(), new LocatedValue<>(text, value.location()));
         }
         return texts;
     }
 
     /** Returns the text of the named child, or an empty string if the child is absent. */
-    String text(String name) throws ManifestFault {
+    String text(String name) throws ManifestException {
         var field = find(name);
         return field == null ? "" : field.text();
     }
 
     /** Returns the items of the named child, or an empty list if the child is absent. */
-    List<YamlField> items(String name) throws ManifestFault {
+    List<YamlField> items(String name) throws ManifestException {
         var field = find(name);
         return field == null ? List.of() : field.items();
     }
 
     /** Returns the boolean value of the named child, or {@code absent} if the child is absent. */
-    boolean flag(String name, boolean absent) throws ManifestFault {
+    boolean flag(String name, boolean absent) throws ManifestException {
         var field = find(name);
         return field == null ? absent : field.flag();
     }
 
     /** Returns the string map of the named child, or an empty map if the child is absent. */
-    Map<String, Located<String>> texts(String name) throws ManifestFault {
+    Map<String, LocatedValue<String>> texts(String name) throws ManifestException {
         var field = find(name);
         return field == null ? Map.of() : field.texts();
     }
@@ -286,7 +278,7 @@ public record YamlField(String file, String path, Node node) {
         return node.getTag().equals(Tag.NULL);
     }
 
-    private ManifestFault wrongType(String wanted) {
+    private ManifestException wrongType(String expected) {
         String found =
                 switch (node) {
                     case MappingNode _ -> "a mapping";
@@ -296,11 +288,11 @@ public record YamlField(String file, String path, Node node) {
                     case ScalarNode scalar ->
                             "'"
                                     + scalar.getValue()
-                                    + (wanted.equals("text") ? "', which is not text" : "'");
+                                    + (expected.equals("text") ? "', which is not text" : "'");
                     default -> "something else";
                 };
-        String fix = wanted.equals("text") ? "put it in quotes" : "write it as " + wanted;
-        return fault("must be " + wanted + " but is " + found, fix);
+        String fix = expected.equals("text") ? "put it in quotes" : "write it as " + expected;
+        return fault("must be " + expected + " but is " + found, fix);
     }
 
     private String child(String name) {
@@ -310,19 +302,20 @@ public record YamlField(String file, String path, Node node) {
         return path.isEmpty() ? name : path + "." + name;
     }
 
-    private SourceLocation placeOf(Node at, String field) {
-        return placeOf(file, field, at.getStartMark());
+    private SourceLocation locationOf(Node at, String field) {
+        return locationOf(file, field, at.getStartMark());
     }
 
-    private static SourceLocation placeOf(String file, String field, Optional<Mark> mark) {
+    private static SourceLocation locationOf(String file, String field, Optional<Mark> mark) {
         int line = mark.map(Mark::getLine).orElse(-1);
         int column = mark.map(Mark::getColumn).orElse(-1);
         return new SourceLocation(file, line + 1, column + 1, field);
     }
 
-    private static ManifestFault notYaml(SourceLocation place, @Nullable String problem) {
-        var language = place.file().endsWith(".json") ? "JSON" : "YAML";
-        return new ManifestFault(
-                place.error("is not valid %s: %s".formatted(language, problem), "correct the syntax"));
+    private static ManifestException notYaml(SourceLocation location, @Nullable String problem) {
+        var language = location.file().endsWith(".json") ? "JSON" : "YAML";
+        return new ManifestException(
+                location.error(
+                        "is not valid %s: %s".formatted(language, problem), "correct the syntax"));
     }
 }

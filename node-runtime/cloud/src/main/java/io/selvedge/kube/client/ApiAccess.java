@@ -24,20 +24,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The location of a Kubernetes API server and the credentials for accessing it.
- * @param kubeconfig the kubeconfig file; null to use the service account of the pod in which this process runs
+ *
+ * @param kubeconfig the kubeconfig file; null to use the service account of the pod in which this
+ *     process runs
  */
 public record ApiAccess(@Nullable Path kubeconfig) {
-    private static final int CONNECT_MILLIS = 5_000;
-    private static final int ANSWER_MILLIS = 30_000;
-    private static final int TOO_MANY = 429;
-    private static final String DISTRUSTED = "the server certificate is not trusted";
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+    private static final int REQUEST_TIMEOUT_MILLIS = 30_000;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final String UNTRUSTED_CERTIFICATE = "the server certificate is not trusted";
 
     /**
-     * Loads the client configuration. The files are read on every call, because tokens and certificates are rotated at run time.
+     * Loads the client configuration. The files are read on every call, because tokens and
+     * certificates are rotated at run time.
      */
     public Config config() throws IOException {
         if (kubeconfig != null && !Files.isReadable(kubeconfig)) {
-            throw new IOException("kubeconfig " + kubeconfig + " does not exist or is not readable");
+            throw new IOException(
+                    "kubeconfig " + kubeconfig + " does not exist or is not readable");
         }
         var found =
                 kubeconfig == null
@@ -46,8 +50,8 @@ public record ApiAccess(@Nullable Path kubeconfig) {
         // Disable the client's own retries, because the callers implement their own backoff.
         return new ConfigBuilder(found)
                 .withClientKeyAlgo(keyAlgorithm(found))
-                .withConnectionTimeout(CONNECT_MILLIS)
-                .withRequestTimeout(ANSWER_MILLIS)
+                .withConnectionTimeout(CONNECT_TIMEOUT_MILLIS)
+                .withRequestTimeout(REQUEST_TIMEOUT_MILLIS)
                 .withRequestRetryBackoffLimit(0)
                 .withWatchReconnectLimit(0)
                 .withOnlyHttpWatches(true)
@@ -55,7 +59,8 @@ public record ApiAccess(@Nullable Path kubeconfig) {
     }
 
     /**
-     * Detects the algorithm of the client key, because the Kubernetes client assumes that every PKCS #8 key is an RSA key.
+     * Detects the algorithm of the client key, because the Kubernetes client assumes that every
+     * PKCS #8 key is an RSA key.
      */
     private static String keyAlgorithm(Config config) throws IOException {
         if (config.getClientKeyData() == null && config.getClientKeyFile() == null) {
@@ -63,7 +68,8 @@ public record ApiAccess(@Nullable Path kubeconfig) {
         }
         var text =
                 config.getClientKeyData() == null
-                        ? BoundedFile.text(Path.of(config.getClientKeyFile()), SecretFile.KEY_MAX)
+                        ? BoundedFile.text(
+                                Path.of(config.getClientKeyFile()), SecretFile.MAX_KEY_BYTES)
                         : new String(
                                 Base64.getMimeDecoder().decode(config.getClientKeyData()),
                                 StandardCharsets.UTF_8);
@@ -78,46 +84,47 @@ public record ApiAccess(@Nullable Path kubeconfig) {
     }
 
     /**
-     * Returns whether the API server rejected only this particular request, so that requests for other objects may still succeed.
+     * Returns whether the API server rejected only this particular request, so that requests for
+     * other objects may still succeed.
      */
-    public static boolean isAboutTheObject(KubernetesClientException failed) {
+    public static boolean isObjectError(KubernetesClientException failed) {
         return switch (failed.getCode()) {
-            case HttpURLConnection.HTTP_UNAUTHORIZED, TOO_MANY -> false;
+            case HttpURLConnection.HTTP_UNAUTHORIZED, TOO_MANY_REQUESTS -> false;
             default -> failed.getCode() >= 400 && failed.getCode() < 500;
         };
     }
 
     /**
      * Describes a failure for users, with the API server's own message if there is one.
-     * @param rights instructions for obtaining the missing permission, which are appended if the request was forbidden
+     *
+     * @param permissionHint instructions for obtaining the missing permission, which are appended
+     *     if the request was forbidden
      */
-    public static String why(Exception failed, String rights) {
-        if (failed instanceof KubernetesClientException refused
-                && refused.getStatus() != null
-                && refused.getStatus().getMessage() != null) {
-            var said = refused.getStatus().getMessage();
-            return refused.getCode() == HttpURLConnection.HTTP_FORBIDDEN
-                    ? said + "; " + rights
-                    : said;
+    public static String describe(Exception failed, String permissionHint) {
+        if (failed instanceof KubernetesClientException rejected
+                && rejected.getStatus() != null
+                && rejected.getStatus().getMessage() != null) {
+            var message = rejected.getStatus().getMessage();
+            return rejected.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+                    ? message + "; " + permissionHint
+                    : message;
         }
-        return why(failed);
+        return describe(failed);
     }
 
-    /**
-     * Describes the root cause of a failed request for users.
-     */
-    public static String why(Throwable failed) {
+    /** Describes the root cause of a failed request for users. */
+    public static String describe(Throwable failed) {
         var cause = failed.getCause();
-        var said =
+        var message =
                 cause != null
-                        ? why(cause)
+                        ? describe(cause)
                         : Objects.requireNonNullElse(failed.getMessage(), failed.toString());
         return switch (failed) {
             case ConnectException _ -> "failed to connect";
-            case CertificateException _ when !said.startsWith(DISTRUSTED) ->
+            case CertificateException _ when !message.startsWith(UNTRUSTED_CERTIFICATE) ->
                     "%s (%s): check the CA in the kubeconfig and the clocks of both hosts"
-                            .formatted(DISTRUSTED, said);
-            default -> said;
+                            .formatted(UNTRUSTED_CERTIFICATE, message);
+            default -> message;
         };
     }
 

@@ -57,7 +57,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Lists the objects at a path and sets {@code apiVersion} and {@code kind} on each. Returns an empty list if the cluster does not have that kind.
+     * Lists the objects at a path and sets {@code apiVersion} and {@code kind} on each. Returns an
+     * empty list if the cluster does not have that kind.
      */
     public List<ObjectNode> list(String path) throws IOException {
         var list = send("GET", path, null);
@@ -141,7 +142,7 @@ public final class ClusterClient implements AutoCloseable {
             ApiKind kind, String manager, ObjectMeta metadata, Map<String, Object> fields) {
         var object = new GenericKubernetesResource();
         object.setApiVersion(kind.apiVersion());
-        object.setKind(kind.title());
+        object.setKind(kind.kindName());
         object.setMetadata(metadata);
         object.setAdditionalProperties(fields);
         var _ = objects(kind).resource(object).subresource("status").patch(applyAs(manager));
@@ -171,7 +172,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request and returns the response, or Jackson's {@code MissingNode} if the object does not exist. A PUT is rejected if the object has changed since it was read.
+     * Sends a request and returns the response, or Jackson's {@code MissingNode} if the object does
+     * not exist. A PUT is rejected if the object has changed since it was read.
      */
     public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
         try {
@@ -180,10 +182,15 @@ public final class ClusterClient implements AutoCloseable {
             if (failed.getCode() == HttpURLConnection.HTTP_NOT_FOUND && !method.equals("POST")) {
                 return MissingNode.getInstance();
             }
-            var why =
+            var message =
                     "request to the API server of %s failed: %s"
-                            .formatted(access, ApiAccess.why(failed, "use an account that has this permission"));
-            throw failed.getCode() > 0 ? new IOException(why, failed) : new ConnectException(why);
+                            .formatted(
+                                    access,
+                                    ApiAccess.describe(
+                                            failed, "use an account that has this permission"));
+            throw failed.getCode() > 0
+                    ? new IOException(message, failed)
+                    : new ConnectException(message);
         }
     }
 
@@ -221,7 +228,7 @@ public final class ClusterClient implements AutoCloseable {
                         new ResourceDefinitionContext.Builder()
                                 .withGroup(ApiVersionUtil.trimGroupOrNull(kind.apiVersion()))
                                 .withVersion(ApiVersionUtil.trimVersion(kind.apiVersion()))
-                                .withKind(kind.title())
+                                .withKind(kind.kindName())
                                 .withPlural(kind.plural())
                                 .withNamespaced(kind.isNamespaced())
                                 .build());

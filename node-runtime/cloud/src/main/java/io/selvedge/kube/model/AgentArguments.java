@@ -9,18 +9,20 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * Translates FabEdge's {@code argument.fabedge.io/*} Node annotations into settings for the node's agent.
+ * Translates FabEdge's {@code argument.fabedge.io/*} Node annotations into settings for the node's
+ * agent.
  */
 final class AgentArguments {
 
-    private static final String DEVICE = "[a-z][a-z0-9_-]{0,14}";
+    private static final String INTERFACE_NAME = "[a-z][a-z0-9_-]{0,14}";
 
-    private record Setting(String name, String values) {}
+    private record Setting(String name, String valuePattern) {}
 
     /**
-     * The supported arguments and their allowed values. A kubelet can annotate its own Node, so nothing else may reach a command line.
+     * The supported arguments and their allowed values. A kubelet can annotate its own Node, so
+     * nothing else may reach a command line.
      */
-    private static final Map<String, Setting> KNOWN =
+    private static final Map<String, Setting> SUPPORTED =
             Map.of(
                     "log-level",
                     new Setting("selvedge.log", "[0-9]"),
@@ -37,32 +39,29 @@ final class AgentArguments {
                             "selvedge.node.dns.domain",
                             "[a-z][a-z0-9-]{0,30}(\\.[a-z0-9][a-z0-9-]{0,20}){1,3}"),
                     "cni-bridge-name",
-                    new Setting("selvedge.node.cni.bridge", DEVICE),
+                    new Setting("selvedge.node.cni.bridge", INTERFACE_NAME),
                     "dummy-interface-name",
-                    new Setting("selvedge.node.interface", DEVICE));
+                    new Setting("selvedge.node.interface", INTERFACE_NAME));
 
-    /**
-     * The lowest klog verbosity that maps to the DEBUG log level.
-     */
-    private static final int DEBUG = 4;
+    /** The lowest klog verbosity that maps to the DEBUG log level. */
+    private static final int DEBUG_VERBOSITY = 4;
 
     private AgentArguments() {}
 
     /**
-     * Returns a node's settings as container arguments in the form {@code node:setting=value}, which the image's entrypoint reads.
+     * Returns a node's settings as container arguments in the form {@code node:setting=value},
+     * which the image's entrypoint reads.
      */
     static List<String> of(NodeFacts node) {
         return settings(node.arguments()).stream().map(each -> node.name() + ":" + each).toList();
     }
 
-    /**
-     * Returns the supported and valid arguments in the form {@code setting=value}.
-     */
+    /** Returns the supported and valid arguments in the form {@code setting=value}. */
     static List<String> settings(SortedMap<String, String> arguments) {
         var settings = new ArrayList<String>();
         arguments.forEach((name, value) -> {
-            var setting = KNOWN.get(name);
-            if (setting != null && value.matches(setting.values())) {
+            var setting = SUPPORTED.get(name);
+            if (setting != null && value.matches(setting.valuePattern())) {
                 settings.add(
                         setting.name() + "=" + (name.equals("log-level") ? level(value) : value));
             }
@@ -71,27 +70,26 @@ final class AgentArguments {
     }
 
     private static String level(String verbosity) {
-        return Integer.parseInt(verbosity) < DEBUG ? "INFO" : "DEBUG";
+        return Integer.parseInt(verbosity) < DEBUG_VERBOSITY ? "INFO" : "DEBUG";
     }
 
-    /**
-     * Returns a warning for each argument that is unsupported or has an invalid value.
-     */
-    static List<String> ignored(String whose, SortedMap<String, String> arguments) {
-        var said = new ArrayList<String>();
+    /** Returns a warning for each argument that is unsupported or has an invalid value. */
+    static List<String> ignored(String owner, SortedMap<String, String> arguments) {
+        var warnings = new ArrayList<String>();
         arguments.forEach((name, value) -> {
-            var setting = KNOWN.get(name);
-            if (setting == null || !value.matches(setting.values())) {
-                said.add(
+            var setting = SUPPORTED.get(name);
+            if (setting == null || !value.matches(setting.valuePattern())) {
+                warnings.add(
                         "argument.fabedge.io/%s on %s is ignored: %s"
                                 .formatted(
                                         name,
-                                        whose,
+                                        owner,
                                         setting == null
                                                 ? "Selvedge has no such setting"
-                                                : "the value must match " + setting.values()));
+                                                : "the value must match "
+                                                        + setting.valuePattern()));
             }
         });
-        return said;
+        return warnings;
     }
 }

@@ -9,11 +9,13 @@ import java.util.Set;
 
 /**
  * The fields of a Selvedge pod that the operator needs.
+ *
  * @param node the node on which the pod runs or will be scheduled
  * @param hash the hash of the template from which the pod was created
  * @param arguments the container arguments that apply to the pod's own node
- * @param loose whether this is a bare pod, which no DaemonSet owns
- * @param complaint the reason that the kubelet reports for a container that is not running; otherwise empty
+ * @param bare whether this is a bare pod, which no DaemonSet owns
+ * @param failure the reason that the kubelet reports for a container that is not running; otherwise
+ *     empty
  */
 public record AgentPod(
         String name,
@@ -22,27 +24,22 @@ public record AgentPod(
         String component,
         String hash,
         List<String> arguments,
-        boolean loose,
+        boolean bare,
         Phase phase,
-        String complaint) {
-    private static final int COMPLAINT_MAX = 200;
+        String failure) {
+    private static final int MAX_FAILURE_LENGTH = 200;
 
-    /**
-     * The lifecycle phase of an agent pod.
-     */
+    /** The lifecycle phase of an agent pod. */
     public enum Phase {
-        /**
-         * The pod has not been scheduled on a node.
-         */
+        /** The pod has not been scheduled on a node. */
         UNPLACED,
         /**
-         * The pod's container is not running, because it has not started yet or is waiting to restart.
+         * The pod's container is not running, because it has not started yet or is waiting to
+         * restart.
          */
         WAITING,
         RUNNING,
-        /**
-         * The pod has terminated permanently, for example by eviction.
-         */
+        /** The pod has terminated permanently, for example by eviction. */
         ENDED,
         DELETED
     }
@@ -68,36 +65,37 @@ public record AgentPod(
                 List.copyOf(arguments),
                 !metadata.at("/ownerReferences/0/kind")
                         .asText()
-                        .equals(ManagedKind.DAEMON_SET.title()),
+                        .equals(ManagedKind.DAEMON_SET.kindName()),
                 phase(pod),
-                complaint(pod));
+                failure(pod));
     }
 
-    private static String complaint(JsonNode pod) {
+    private static String failure(JsonNode pod) {
         for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
             var status = pod.path("status").path(kind).path(0);
-            var ended =
+            var terminated =
                     status.at(
                             status.at("/state/terminated").isMissingNode()
                                     ? "/lastState/terminated"
                                     : "/state/terminated");
             var reason = status.at("/state/waiting/reason").asText();
-            var said = "";
-            if (ended.path("exitCode").asInt() != 0) {
-                said =
+            var message = "";
+            if (terminated.path("exitCode").asInt() != 0) {
+                message =
                         "exited with code %d: %s"
                                 .formatted(
-                                        ended.path("exitCode").asInt(),
-                                        ended.path("message")
+                                        terminated.path("exitCode").asInt(),
+                                        terminated
+                                                .path("message")
                                                 .asText()
                                                 .strip()
                                                 .lines()
                                                 .reduce("", (_, last) -> last));
             } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
-                said = reason + ": " + status.at("/state/waiting/message").asText();
+                message = reason + ": " + status.at("/state/waiting/message").asText();
             }
-            if (!said.isEmpty()) {
-                return said.substring(0, Math.min(said.length(), COMPLAINT_MAX));
+            if (!message.isEmpty()) {
+                return message.substring(0, Math.min(message.length(), MAX_FAILURE_LENGTH));
             }
         }
         return "";
@@ -123,7 +121,7 @@ public record AgentPod(
         return new ApiWrite.Delete(ManagedKind.POD, name, uid);
     }
 
-    boolean isOfCloud() {
+    boolean isCloudPod() {
         return component.equals(PodTemplates.CLOUD);
     }
 }

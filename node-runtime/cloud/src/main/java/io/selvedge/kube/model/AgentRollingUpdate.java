@@ -13,179 +13,199 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Performs a rolling update of outdated agent pods, one pod at a time. A pod is deleted only while its node is healthy, and the next pod follows once that node is healthy again.
- * <p>The pod being replaced is recorded in a ConfigMap before it is deleted, so a restarted operator resumes at the same point.
+ * Performs a rolling update of outdated agent pods, one pod at a time. A pod is deleted only while
+ * its node is healthy, and the next pod follows once that node is healthy again.
+ *
+ * <p>The pod being replaced is recorded in a ConfigMap before it is deleted, so a restarted
+ * operator resumes at the same point.
  */
 public final class AgentRollingUpdate {
 
-    /**
-     * The health that a node reports when the operator polls it over the fabric.
-     */
-    public enum Word {
-        CARRIES,
+    /** The health that a node reports when the operator polls it over the fabric. */
+    public enum NodeHealth {
+        HEALTHY,
         /**
-         * The node reaches all responsive peers, but not all peers. This is enough to complete a replacement, but not to start one.
+         * The node reaches all responsive peers, but not all peers. This is enough to complete a
+         * replacement, but not to start one.
          */
-        CARRIES_TO_LIVING,
-        AILS,
-        NONE
+        PEERS_OFFLINE,
+        DEGRADED,
+        UNRESPONSIVE
     }
 
     /**
-     * The node whose pod is being replaced, and the UID of the old pod. Both are empty between replacements.
+     * The node whose pod is being replaced, and the UID of the old pod. Both are empty between
+     * replacements.
      */
-    record Turn(String node, String pod) {
-        static final Turn NOBODYS = new Turn("", "");
+    record Replacement(String node, String pod) {
+        static final Replacement NONE = new Replacement("", "");
     }
 
     /**
      * The next step of the rolling update.
+     *
      * @param message the progress of the update, for display to users
-     * @param waits whether the update is still in progress
+     * @param inProgress whether the update is still in progress
      */
-    record Move(Turn turn, List<ApiWrite> deletions, String says, boolean waits) {}
+    record Step(
+            Replacement replacement,
+            List<ApiWrite> deletions,
+            String message,
+            boolean inProgress) {}
 
     private final Map<String, NodeFacts> nodes;
     private final List<AgentPod> pods;
     private final Function<AgentPod, String> hash;
-    private final Function<String, Word> word;
+    private final Function<String, NodeHealth> health;
     private final List<ApiWrite> deletions = new ArrayList<>();
 
     /**
      * Creates the update for one reconcile round.
+     *
      * @param pods the pods on the given nodes
      * @param hash returns the desired template hash for a pod
-     * @param word returns the health of a node by name; called only when needed
+     * @param health returns the health of a node by name; called only when needed
      */
     AgentRollingUpdate(
             Map<String, NodeFacts> nodes,
             List<AgentPod> pods,
             Function<AgentPod, String> hash,
-            Function<String, Word> word) {
+            Function<String, NodeHealth> health) {
         this.nodes = nodes;
         this.pods = pods;
         this.hash = hash;
-        this.word = word;
+        this.health = health;
     }
 
-    Move after(Turn turn) {
-        var due = new ArrayList<AgentPod>();
+    Step nextStep(Replacement replacement) {
+        var outdated = new ArrayList<AgentPod>();
         for (var pod : pods) {
             if (pod.phase() != Phase.DELETED && isStale(pod)) {
-                if (isNoLoss(pod, turn)) {
+                if (isSafeToDelete(pod, replacement)) {
                     deletions.add(pod.deletion());
                 } else {
-                    due.add(pod);
+                    outdated.add(pod);
                 }
             }
         }
-        var former =
+        var oldPod =
                 pods.stream()
-                        .filter(pod -> pod.uid().equals(turn.pod()) && pod.phase() != Phase.DELETED)
+                        .filter(pod ->
+                                pod.uid().equals(replacement.pod()) && pod.phase() != Phase.DELETED)
                         .findFirst();
-        if (former.isPresent()) {
-            if (due.contains(former.get()) && canSpare(former.get())) {
-                deletions.add(former.get().deletion());
-                return waiting(turn);
+        if (oldPod.isPresent()) {
+            if (outdated.contains(oldPod.get()) && canRestart(oldPod.get())) {
+                deletions.add(oldPod.get().deletion());
+                return waiting(replacement);
             }
-        } else if (nodes.containsKey(turn.node()) && !isBack(turn.node())) {
-            return waiting(turn);
+        } else if (nodes.containsKey(replacement.node()) && !hasRecovered(replacement.node())) {
+            return waiting(replacement);
         }
-        return next(due);
+        return next(outdated);
     }
 
     /**
-     * Selects the next pod to replace. The operator's own pod is never the first to try a new image, because no operator would be left to roll back a broken image.
+     * Selects the next pod to replace. The operator's own pod is never the first to try a new
+     * image, because no operator would be left to roll back a broken image.
      */
-    private Move next(List<AgentPod> due) {
-        due.sort(
-                Comparator.comparing(this::hasItsTemplate)
-                        .thenComparing(AgentPod::isOfCloud)
+    private Step next(List<AgentPod> outdated) {
+        outdated.sort(
+                Comparator.comparing(this::hasDesiredTemplate)
+                        .thenComparing(AgentPod::isCloudPod)
                         .thenComparing(AgentPod::node));
-        boolean isTried =
-                pods.stream().allMatch(AgentPod::isOfCloud)
+        boolean isImageTested =
+                pods.stream().allMatch(AgentPod::isCloudPod)
                         || pods.stream()
-                                .anyMatch(
-                                        pod -> pod.phase() == Phase.RUNNING && hasItsTemplate(pod));
+                                .anyMatch(pod ->
+                                        pod.phase() == Phase.RUNNING && hasDesiredTemplate(pod));
         var next =
-                due.stream()
-                        .filter(pod -> isTried || !pod.isOfCloud())
-                        .filter(this::canSpare)
+                outdated.stream()
+                        .filter(pod -> isImageTested || !pod.isCloudPod())
+                        .filter(this::canRestart)
                         .findFirst();
         if (next.isPresent()) {
-            return waiting(new Turn(next.get().node(), next.get().uid()));
+            return waiting(new Replacement(next.get().node(), next.get().uid()));
         }
-        return due.isEmpty()
-                ? new Move(Turn.NOBODYS, deletions, "all pods are as wanted", false)
-                : new Move(
-                        Turn.NOBODYS,
+        return outdated.isEmpty()
+                ? new Step(Replacement.NONE, deletions, "all pods are as wanted", false)
+                : new Step(
+                        Replacement.NONE,
                         deletions,
-                        ("rolling update paused: %d agent pods are on unhealthy" + " nodes (first: %s); run 'selvedge doctor' for details")
-                                .formatted(due.size(), due.getFirst().node()),
+                        ("rolling update paused: %d agent pods are on unhealthy"
+                                        + " nodes (first: %s); run 'selvedge doctor' for details")
+                                .formatted(outdated.size(), outdated.getFirst().node()),
                         true);
     }
 
-    private Move waiting(Turn turn) {
-        return new Move(
-                turn,
+    private Step waiting(Replacement replacement) {
+        return new Step(
+                replacement,
                 deletions,
-                ("replacing the pod on %s and waiting for that node to become" + " healthy; %s; to continue without waiting, delete this ConfigMap")
-                        .formatted(turn.node(), why(turn)),
+                ("replacing the pod on %s and waiting for that node to become"
+                                + " healthy; %s; to continue without waiting, delete this ConfigMap")
+                        .formatted(replacement.node(), waitReason(replacement)),
                 true);
     }
 
-    private String why(Turn turn) {
+    private String waitReason(Replacement replacement) {
         var pod =
                 pods.stream()
-                        .filter(each -> each.node().equals(turn.node()))
+                        .filter(each -> each.node().equals(replacement.node()))
                         .findFirst()
                         .orElse(null);
-        if (pod == null || pod.uid().equals(turn.pod())) {
+        if (pod == null || pod.uid().equals(replacement.pod())) {
             return "the new pod has not been created yet";
         }
         if (pod.phase() != Phase.RUNNING) {
-            return pod.complaint().isEmpty()
+            return pod.failure().isEmpty()
                     ? "the new pod is starting"
-                    : "the new pod is not running (%s)".formatted(pod.complaint());
+                    : "the new pod is not running (%s)".formatted(pod.failure());
         }
-        return word.apply(turn.node()) == Word.NONE
-                ? ("the new pod is running but not responding: see 'kubectl -n" + " selvedge logs %s'")
+        return health.apply(replacement.node()) == NodeHealth.UNRESPONSIVE
+                ? ("the new pod is running but not responding: see 'kubectl -n"
+                                + " selvedge logs %s'")
                         .formatted(pod.name())
-                : "the new pod is running but its tunnels are not healthy yet: see" + " 'kubectl selvedge doctor'";
+                : "the new pod is running but its tunnels are not healthy yet: see"
+                        + " 'kubectl selvedge doctor'";
     }
 
     /**
-     * Returns whether an outdated pod can be deleted immediately because it serves no traffic. This includes a replacement pod at which the update is stuck, once the desired template has changed again.
+     * Returns whether an outdated pod can be deleted immediately because it serves no traffic. This
+     * includes a replacement pod at which the update is stuck, once the desired template has
+     * changed again.
      */
-    private boolean isNoLoss(AgentPod pod, Turn turn) {
+    private boolean isSafeToDelete(AgentPod pod, Replacement replacement) {
         if (pod.phase() == Phase.UNPLACED) {
             return true;
         }
         var node = nodeOf(pod);
-        boolean isSuccessor = pod.node().equals(turn.node()) && !pod.uid().equals(turn.pod());
-        return node.heard()
-                && (isSuccessor
-                        || (pod.phase() != Phase.RUNNING && word.apply(pod.node()) == Word.NONE));
+        boolean isNewPod =
+                pod.node().equals(replacement.node()) && !pod.uid().equals(replacement.pod());
+        return node.kubeletReachable()
+                && (isNewPod
+                        || (pod.phase() != Phase.RUNNING
+                                && health.apply(pod.node()) == NodeHealth.UNRESPONSIVE));
     }
 
-    private boolean canSpare(AgentPod pod) {
-        return nodeOf(pod).heard() && word.apply(pod.node()) == Word.CARRIES;
+    private boolean canRestart(AgentPod pod) {
+        return nodeOf(pod).kubeletReachable() && health.apply(pod.node()) == NodeHealth.HEALTHY;
     }
 
-    private boolean isBack(String node) {
+    private boolean hasRecovered(String node) {
         var own = pods.stream().filter(pod -> pod.node().equals(node)).toList();
         return own.size() == 1
                 && own.getFirst().phase() == Phase.RUNNING
                 && !isStale(own.getFirst())
-                && Set.of(Word.CARRIES, Word.CARRIES_TO_LIVING).contains(word.apply(node));
+                && Set.of(NodeHealth.HEALTHY, NodeHealth.PEERS_OFFLINE)
+                        .contains(health.apply(node));
     }
 
     private boolean isStale(AgentPod pod) {
-        return !hasItsTemplate(pod)
-                || (!pod.isOfCloud() && !pod.arguments().equals(AgentArguments.of(nodeOf(pod))));
+        return !hasDesiredTemplate(pod)
+                || (!pod.isCloudPod() && !pod.arguments().equals(AgentArguments.of(nodeOf(pod))));
     }
 
-    private boolean hasItsTemplate(AgentPod pod) {
+    private boolean hasDesiredTemplate(AgentPod pod) {
         return pod.hash().equals(hash.apply(pod));
     }
 

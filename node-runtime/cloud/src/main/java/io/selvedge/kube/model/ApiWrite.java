@@ -5,27 +5,23 @@ package io.selvedge.kube.model;
 import com.fasterxml.jackson.databind.JsonNode;
 
 /**
- * A write request to the Kubernetes API server. Each write is idempotent and independent of the other writes of the same reconcile round.
+ * A write request to the Kubernetes API server. Each write is idempotent and independent of the
+ * other writes of the same reconcile round.
  */
 public sealed interface ApiWrite {
 
-    /**
-     * Creates or updates an object with server-side apply.
-     */
+    /** Creates or updates an object with server-side apply. */
     record Apply(ManagedKind kind, JsonNode object) implements ApiWrite {}
 
-/**
-     * Creates a bare pod.
-     */
+    /** Creates a bare pod. */
     record CreatePod(JsonNode pod) implements ApiWrite {}
 
     /**
-     * Deletes the object with this UID, and never a later object of the same name. Deleting a DaemonSet orphans its pods.
+     * Deletes the object with this UID, and never a later object of the same name. Deleting a
+     * DaemonSet orphans its pods.
      */
     record Delete(ManagedKind kind, String name, String uid) implements ApiWrite {}
 
-/**
-     * Sets one annotation on the Node with this name and UID.
-     */
+    /** Sets one annotation on the Node with this name and UID. */
     record AnnotateNode(String name, String uid, String key, String value) implements ApiWrite {}
 }

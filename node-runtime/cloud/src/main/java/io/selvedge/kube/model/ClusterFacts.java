@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The inputs from which the operator computes the desired Kubernetes objects.
+ *
  * @param uid the UID of the Fabric object
  * @param workloads the pod settings of the Fabric; null if the operator manages no pods
  * @param clusters the pod and service CIDRs of other clusters, by cluster name
@@ -30,32 +31,29 @@ public record ClusterFacts(
 
     /**
      * The pod settings of a Fabric.
+     *
      * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
      * @param generation the {@code metadata.generation} of the Fabric
      */
-    public record Workloads(JsonNode said, long generation) {
+    public record Workloads(JsonNode spec, long generation) {
         String image() {
-            return said.path("image").asText();
+            return spec.path("image").asText();
         }
 
         String strongswanImage() {
-            return said.path("strongswanImage")
+            return spec.path("strongswanImage")
                     .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
         }
 
-        /**
-         * Returns whether edges run bare pods instead of a DaemonSet.
-         */
-        boolean bare() {
-            return said.path("edges").asText().equals("Pods");
+        /** Returns whether edges run bare pods instead of a DaemonSet. */
+        boolean usesBarePods() {
+            return spec.path("edges").asText().equals("Pods");
         }
 
-        /**
-         * Returns the agent arguments that apply to all edges.
-         */
+        /** Returns the agent arguments that apply to all edges. */
         SortedMap<String, String> arguments() {
             var arguments = new TreeMap<String, String>();
-            said.path("arguments")
+            spec.path("arguments")
                     .properties()
                     .forEach(each -> arguments.put(each.getKey(), each.getValue().asText()));
             return arguments;
@@ -64,25 +62,29 @@ public record ClusterFacts(
 
     /**
      * The properties of a Kubernetes Node that the operator needs.
+     *
      * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
      * @param kubeletReachable whether the kubelet is reporting to the API server
-     * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without that prefix
-     * @param pooled the pod CIDRs that were allocated to the node from a pool and are not yet recorded on the Node
+     * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
+     *     that prefix
+     * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
+     *     yet recorded on the Node
      */
     public record NodeFacts(
             String name,
             String uid,
             boolean edge,
-            boolean heard,
+            boolean kubeletReachable,
             SortedMap<String, String> arguments,
-            List<Cidr> pooled) {}
+            List<Cidr> allocatedCidrs) {}
 
     Cni cni() {
         return fabric.cloud() == null ? Cni.SELVEDGE : fabric.cloud().cni();
     }
 
     /**
-     * Returns the kinds that the operator must list. The operator needs no permissions for other kinds.
+     * Returns the kinds that the operator must list. The operator needs no permissions for other
+     * kinds.
      */
     public Set<ManagedKind> kinds() {
         var kinds =
@@ -95,19 +97,18 @@ public record ClusterFacts(
         return kinds;
     }
 
-    /**
-     * Returns the edges for which the operator creates bare pods.
-     */
+    /** Returns the edges for which the operator creates bare pods. */
     public List<NodeFacts> bareEdges() {
-        return workloads != null && workloads.bare()
+        return workloads != null && workloads.usesBarePods()
                 ? nodes.values().stream().filter(NodeFacts::edge).toList()
                 : List.of();
     }
 
     /**
-     * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with the Fabric.
+     * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with
+     * the Fabric.
      */
-    ObjectNode owned(ObjectNode object) {
+    ObjectNode ownedByFabric(ObjectNode object) {
         return PodTemplates.ownedBy(
                 object, "selvedge.io/v1alpha1", "Fabric", fabric.cluster(), uid);
     }

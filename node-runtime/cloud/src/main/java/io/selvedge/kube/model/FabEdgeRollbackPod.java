@@ -7,15 +7,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
 /**
- * Builds the pod that rolls an edge back to FabEdge. The pod uses the agent's template, undoes the agent's changes to the host and then exits.
+ * Builds the pod that rolls an edge back to FabEdge. The pod uses the agent's template, undoes the
+ * agent's changes to the host and then exits.
  */
 public final class FabEdgeRollbackPod {
     private FabEdgeRollbackPod() {}
 
-    /**
-     * Returns the rollback pod for a node, based on the Fabric's {@code spec.workloads}.
-     */
-    public static ObjectNode on(String node, JsonNode workloads) {
+    /** Returns the rollback pod for a node, based on the Fabric's {@code spec.workloads}. */
+    public static ObjectNode forNode(String node, JsonNode workloads) {
         var pod = PodTemplates.agent(PodTemplates.EDGE, new ClusterFacts.Workloads(workloads, 0));
         pod.put("apiVersion", "v1")
                 .put("kind", "Pod")

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operator's objects as they currently exist in the Kubernetes cluster. All objects except pods are indexed by kind and name.
+ * The operator's objects as they currently exist in the Kubernetes cluster. All objects except pods
+ * are indexed by kind and name.
  */
 public record LiveObjects(Map<ManagedKind, Map<String, JsonNode>> objects, List<AgentPod> pods) {
 
@@ -16,9 +17,7 @@ public record LiveObjects(Map<ManagedKind, Map<String, JsonNode>> objects, List<
         return objects.getOrDefault(kind, Map.of());
     }
 
-    /**
-     * Returns the named object, or Jackson's {@code MissingNode} if it does not exist.
-     */
+    /** Returns the named object, or Jackson's {@code MissingNode} if it does not exist. */
     JsonNode get(ManagedKind kind, String name) {
         return of(kind).getOrDefault(name, MissingNode.getInstance());
     }

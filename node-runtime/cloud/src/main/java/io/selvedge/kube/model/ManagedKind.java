@@ -8,9 +8,7 @@ import io.selvedge.intent.ApiKind;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A kind of Kubernetes object that the operator reconciles.
- */
+/** A kind of Kubernetes object that the operator reconciles. */
 public enum ManagedKind implements ApiKind {
     DAEMON_SET("apps/v1", "DaemonSet"),
     POD("v1", "Pod"),
@@ -20,16 +18,16 @@ public enum ManagedKind implements ApiKind {
 
     public static final String NAMESPACE = "selvedge";
 
-    static final String NAME = "app.kubernetes.io/name";
-    static final String MANAGED_BY = "app.kubernetes.io/managed-by";
+    static final String NAME_LABEL = "app.kubernetes.io/name";
+    static final String MANAGED_BY_LABEL = "app.kubernetes.io/managed-by";
     public static final String MANAGER = "selvedge-operator";
 
     private final String apiVersion;
-    private final String title;
+    private final String kindName;
 
-    ManagedKind(String apiVersion, String title) {
+    ManagedKind(String apiVersion, String kindName) {
         this.apiVersion = apiVersion;
-        this.title = title;
+        this.kindName = kindName;
     }
 
     @Override
@@ -38,8 +36,8 @@ public enum ManagedKind implements ApiKind {
     }
 
     @Override
-    public String title() {
-        return title;
+    public String kindName() {
+        return kindName;
     }
 
     @Override
@@ -49,7 +47,7 @@ public enum ManagedKind implements ApiKind {
 
     @Override
     public String plural() {
-        return title.toLowerCase(Locale.ROOT) + "s";
+        return kindName.toLowerCase(Locale.ROOT) + "s";
     }
 
     @Override
@@ -57,35 +55,34 @@ public enum ManagedKind implements ApiKind {
         return isNamespaced() ? NAMESPACE : null;
     }
 
-    /**
-     * Returns the label selector for the objects of this kind that concern the operator.
-     */
+    /** Returns the label selector for the objects of this kind that concern the operator. */
     @Override
     public String selector() {
         return switch (this) {
             case POD -> PodTemplates.PLACEMENT;
-            case DAEMON_SET -> NAME + "=selvedge";
+            case DAEMON_SET -> NAME_LABEL + "=selvedge";
             case SECRET ->
                     "owner!=helm"; // Matches the operator's Secrets and the one that users create
-                                   // for the connector.
-            case CONFIG_MAP, IP_POOL -> MANAGED_BY + "=" + MANAGER;
+            // for the connector.
+            case CONFIG_MAP, IP_POOL -> MANAGED_BY_LABEL + "=" + MANAGER;
         };
     }
 
     /**
-     * Returns a new object that has only its type, name, namespace and labels. No object has a finalizer, so a deletion never waits for the operator.
+     * Returns a new object that has only its type, name, namespace and labels. No object has a
+     * finalizer, so a deletion never waits for the operator.
      */
-    ObjectNode named(String name) {
+    ObjectNode newObject(String name) {
         var object =
                 JsonNodeFactory.instance
                         .objectNode()
                         .put("apiVersion", apiVersion)
-                        .put("kind", title);
+                        .put("kind", kindName);
         var metadata = object.putObject("metadata").put("name", name);
         if (isNamespaced()) {
             metadata.put("namespace", NAMESPACE);
         }
-        metadata.putObject("labels").put(NAME, "selvedge").put(MANAGED_BY, MANAGER);
+        metadata.putObject("labels").put(NAME_LABEL, "selvedge").put(MANAGED_BY_LABEL, MANAGER);
         return object;
     }
 }

@@ -15,64 +15,67 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Computes the API writes that turn the existing objects of one kind into the desired objects. Objects that already match cause no write.
+ * Computes the API writes that turn the existing objects of one kind into the desired objects.
+ * Objects that already match cause no write.
  */
 final class ObjectDiff {
 
-    private static final String HASH = "selvedge.io/hash";
+    private static final String HASH_ANNOTATION = "selvedge.io/hash";
     private static final int HASH_LENGTH = 12;
 
     /**
-     * The field that is excluded from comparison, because the API server normalizes quantities (1024Mi becomes 1Gi). The hash annotation detects changes to it.
+     * The field that is excluded from comparison, because the API server normalizes quantities
+     * (1024Mi becomes 1Gi). The hash annotation detects changes to it.
      */
     static final String RESOURCES = "resources";
 
     private ObjectDiff() {}
 
     static List<ApiWrite> between(
-            ManagedKind kind, LiveObjects live, Collection<ObjectNode> wanted) {
+            ManagedKind kind, LiveObjects live, Collection<ObjectNode> desired) {
         var writes = new ArrayList<ApiWrite>();
-        var others = new TreeMap<>(live.of(kind));
+        var unmatched = new TreeMap<>(live.of(kind));
         if (kind == ManagedKind.DAEMON_SET) {
-            others.remove(
+            unmatched.remove(
                     PodTemplates.CLOUD); // Helm owns this DaemonSet, even if an earlier release
-                                         // labeled it as the operator's.
+            // labeled it as the operator's.
         }
-        for (var each : wanted) {
+        for (var each : desired) {
             var object = hashed(each);
-            var there = others.remove(object.at("/metadata/name").asText());
-            if (there == null || !holds(there, object)) {
+            var existing = unmatched.remove(object.at("/metadata/name").asText());
+            if (existing == null || !containsAll(existing, object)) {
                 writes.add(new ApiWrite.Apply(kind, object));
             }
         }
-        others.forEach((name, object) -> {
+        unmatched.forEach((name, object) -> {
             var metadata = object.path("metadata");
             if (metadata.path("labels")
-                            .path(ManagedKind.MANAGED_BY)
+                            .path(ManagedKind.MANAGED_BY_LABEL)
                             .asText()
                             .equals(ManagedKind.MANAGER)
-                    && !isGoing(object)) {
+                    && !isTerminating(object)) {
                 writes.add(new ApiWrite.Delete(kind, name, metadata.path("uid").asText()));
             }
         });
         return writes;
     }
 
-    static boolean isGoing(JsonNode object) {
+    static boolean isTerminating(JsonNode object) {
         return object.path("metadata").hasNonNull("deletionTimestamp");
     }
 
     /**
-     * Returns a copy that is annotated with a hash of the object's content, so that a removed field is also detected as a difference.
+     * Returns a copy that is annotated with a hash of the object's content, so that a removed field
+     * is also detected as a difference.
      */
     static ObjectNode hashed(ObjectNode object) {
         var copy = object.deepCopy();
-        copy.withObject("/metadata/annotations").put(HASH, digest(object.toString()));
+        copy.withObject("/metadata/annotations").put(HASH_ANNOTATION, digest(object.toString()));
         return copy;
     }
 
     static String hashOf(JsonNode object) {
-        return object.at("/metadata/annotations").path(HASH).asText();
+        return object.at("/metadata/annotations").path(HASH_ANNOTATION).asText();
     }
 
     static String digest(String text) {
@@ -82,19 +85,21 @@ final class ObjectDiff {
     }
 
     /**
-     * Returns whether the existing object contains all desired values. The API server and other controllers may have added more.
+     * Returns whether the existing object contains all desired values. The API server and other
+     * controllers may have added more.
      */
-    private static boolean holds(JsonNode there, JsonNode wanted) {
-        if (wanted.isObject()) {
-            return wanted.properties().stream()
+    private static boolean containsAll(JsonNode existing, JsonNode desired) {
+        if (desired.isObject()) {
+            return desired.properties().stream()
                     .filter(field -> !field.getKey().equals(RESOURCES))
-                    .allMatch(field -> holds(there.path(field.getKey()), field.getValue()));
+                    .allMatch(
+                            field -> containsAll(existing.path(field.getKey()), field.getValue()));
         }
-        if (wanted.isArray()) {
-            return items(wanted)
-                    .allMatch(item -> items(there).anyMatch(other -> holds(other, item)));
+        if (desired.isArray()) {
+            return items(desired)
+                    .allMatch(item -> items(existing).anyMatch(other -> containsAll(other, item)));
         }
-        return there.asText().equals(wanted.asText());
+        return existing.asText().equals(desired.asText());
     }
 
     private static Stream<JsonNode> items(JsonNode array) {

@@ -15,37 +15,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The result of one reconcile round of the operator: the API writes for the current state of the cluster.
- * @param waits whether another round is needed even if no watched object changes
+ * The result of one reconcile round of the operator: the API writes for the current state of the
+ * cluster.
+ *
+ * @param requeue whether another round is needed even if no watched object changes
  */
-public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
+public record OperatorPlan(List<ApiWrite> writes, boolean requeue) {
 
-    /**
-     * The number of host bits in an address block of Calico's default size.
-     */
+    /** The number of host bits in an address block of Calico's default size. */
     private static final int BLOCK_BITS = 6;
 
     public OperatorPlan {
         writes = List.copyOf(writes);
     }
 
-/**
-     * Computes the writes that bring the live objects to the desired state. The last argument returns the health of a node by name, and is called only when a rolling update needs it.
+    /**
+     * Computes the writes that bring the live objects to the desired state. The last argument
+     * returns the health of a node by name, and is called only when a rolling update needs it.
      */
     public static OperatorPlan of(
             ClusterFacts facts,
-            JoinConfig welcome,
+            JoinConfig joinConfig,
             LiveObjects live,
-            Function<String, AgentRollingUpdate.Word> word) {
+            Function<String, AgentRollingUpdate.NodeHealth> health) {
         var writes = new ArrayList<ApiWrite>();
         for (var node : facts.nodes().values()) {
-            if (!node.pooled().isEmpty()) {
+            if (!node.allocatedCidrs().isEmpty()) {
                 writes.add(
                         new ApiWrite.AnnotateNode(
                                 node.name(),
                                 node.uid(),
                                 NodeManifest.SUBNETS,
-                                node.pooled().stream()
+                                node.allocatedCidrs().stream()
                                         .map(Cidr::toString)
                                         .collect(Collectors.joining(","))));
             }
@@ -56,25 +57,29 @@ public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
         if (facts.workloads() == null) {
             return new OperatorPlan(writes, false);
         }
-        var pods = new WorkloadReconciler(facts, facts.workloads(), welcome, live).round(word);
+        var pods =
+                new WorkloadReconciler(facts, facts.workloads(), joinConfig, live)
+                        .reconcile(health);
         writes.addAll(pods.writes());
-        return new OperatorPlan(writes, pods.waits());
+        return new OperatorPlan(writes, pods.requeue());
     }
 
     /**
-     * Returns disabled IPPools for the edge pod pools and for the CIDRs of other clusters. Calico allocates no addresses from them and does not masquerade traffic to them. The pools have the same names as in FabEdge.
+     * Returns disabled IPPools for the edge pod pools and for the CIDRs of other clusters. Calico
+     * allocates no addresses from them and does not masquerade traffic to them. The pools have the
+     * same names as in FabEdge.
      */
     private static List<ObjectNode> pools(ClusterFacts facts) {
-        var own = facts.fabric();
+        var fabric = facts.fabric();
         var byCidr = new TreeMap<Cidr, String>();
-        own.podPools().forEach(pool -> byCidr.put(pool.cidr(), own.cluster()));
+        fabric.podPools().forEach(pool -> byCidr.put(pool.cidr(), fabric.cluster()));
         facts.clusters()
                 .forEach((cluster, cidrs) ->
                         cidrs.stream()
                                 .filter(cidr ->
                                         Stream.of(
-                                                        own.clusterCidrs(),
-                                                        own.serviceCidrs(),
+                                                        fabric.clusterCidrs(),
+                                                        fabric.serviceCidrs(),
                                                         byCidr.keySet())
                                                 .flatMap(Set::stream)
                                                 .noneMatch(cidr::overlaps))
@@ -82,8 +87,8 @@ public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
         var pools = new ArrayList<ObjectNode>();
         byCidr.forEach((cidr, cluster) -> {
             var pool =
-                    facts.owned(
-                            ManagedKind.IP_POOL.named(
+                    facts.ownedByFabric(
+                            ManagedKind.IP_POOL.newObject(
                                     cluster + "-" + cidr.toString().replaceAll("[.:/]", "-")));
             pool.withObject("/metadata/labels").put("fabedge.io/cluster", cluster);
             pool.putObject("spec")

@@ -4,7 +4,7 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.kube.model.ClusterFacts.NodeFacts;
 import io.selvedge.kube.model.ClusterFacts.Workloads;
@@ -17,7 +17,8 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Builds the operator's pods and DaemonSets, all derived from {@code deploy/chart/operator/cloud.yaml}.
+ * Builds the operator's pods and DaemonSets, all derived from {@code
+ * deploy/chart/operator/cloud.yaml}.
  */
 final class PodTemplates {
 
@@ -30,24 +31,23 @@ final class PodTemplates {
     static final String AFFINITY =
             "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
 
-    /**
-     * The name of the ConfigMap that stores the join endpoint, and also the key within it.
-     */
-    static final String ENTRANCE = "entrance";
+    /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
+    static final String JOIN_ENDPOINT = "entrance";
 
     static final String INVITATION = "invitation";
 
     private static final String CONTAINER = "/spec/containers/0";
     private static final int NODE_NAME_MAX = 40;
-    private static final ObjectNode SHIPPED = shipped();
+    private static final ObjectNode BASE_DAEMON_SET = loadBase();
 
     private PodTemplates() {}
 
     /**
-     * Returns the pod template for edges or cloud agents that join with a projected service account token.
+     * Returns the pod template for edges or cloud agents that join with a projected service account
+     * token.
      */
-    static ObjectNode withToken(String component, Workloads workloads, JoinConfig welcome) {
-        var pod = under(welcome, agent(component, workloads));
+    static ObjectNode withToken(String component, Workloads workloads, JoinConfig joinConfig) {
+        var pod = withRootKey(joinConfig, agent(component, workloads));
         var roles =
                 pod.withObject(AFFINITY)
                         .putArray("nodeSelectorTerms")
@@ -58,11 +58,11 @@ final class PodTemplates {
             roles.addObject().put("key", NodeManifest.MIGRATION).put("operator", "DoesNotExist");
         } else {
             roles.addObject().put("key", NodeManifest.CLOUD_AGENT).put("operator", "Exists");
-            List.of(NodeManifest.EDGE, IntentAssembly.CONNECTOR_LABEL, NodeManifest.AUTHORITY)
+            List.of(NodeManifest.EDGE, IntentAssembler.CONNECTOR_LABEL, NodeManifest.AUTHORITY)
                     .forEach(role ->
                             roles.addObject().put("key", role).put("operator", "DoesNotExist"));
         }
-        variable(pod, "configMapKeyRef", ENTRANCE, ENTRANCE);
+        addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT);
         pod.withArray(CONTAINER + "/volumeMounts")
                 .addObject()
                 .put("name", "token")
@@ -74,28 +74,30 @@ final class PodTemplates {
                 .addObject()
                 .putObject("serviceAccountToken")
                 .put("path", "token")
-                .put("audience", welcome.audience());
+                .put("audience", joinConfig.audience());
         return ObjectDiff.hashed(pod);
     }
 
     /**
-     * Returns the template for the bare pod of one edge. Once the edge has joined, the template references nothing that the kubelet would have to fetch from the API server.
+     * Returns the template for the bare pod of one edge. Once the edge has joined, the template
+     * references nothing that the kubelet would have to fetch from the API server.
      */
-    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig welcome) {
-        var pod = under(welcome, agent(EDGE, workloads));
+    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig joinConfig) {
+        var pod = withRootKey(joinConfig, agent(EDGE, workloads));
         pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
         pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
-        if (welcome.invitations().containsKey(node.name())) {
-            variable(pod, "secretKeyRef", invitationOf(node), INVITATION);
+        if (joinConfig.invitations().containsKey(node.name())) {
+            addEnvFrom(pod, "secretKeyRef", invitationSecretName(node), INVITATION);
         }
         return ObjectDiff.hashed(pod);
     }
 
     /**
-     * Returns a pod whose name includes a hash of its content. A repeated request therefore creates no duplicate, and KubeEdge never sees a changed pod under an old name.
+     * Returns a pod whose name includes a hash of its content. A repeated request therefore creates
+     * no duplicate, and KubeEdge never sees a changed pod under an old name.
      */
     static ObjectNode pod(NodeFacts node, ObjectNode template) {
-        var pod = told(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
+        var pod = withArguments(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
         pod.withObject("/metadata")
                 .put("name", name("agent", node, pod.toString()))
                 .put("namespace", ManagedKind.NAMESPACE);
@@ -103,18 +105,19 @@ final class PodTemplates {
     }
 
     /**
-     * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash, so changing them restarts only that node's pod.
+     * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash,
+     * so changing them restarts only that node's pod.
      */
     static ObjectNode daemonSet(
             String component, ObjectNode template, Collection<NodeFacts> nodes) {
-        var set = ManagedKind.DAEMON_SET.named(component);
-        set.set("spec", SHIPPED.path("spec").deepCopy());
+        var set = ManagedKind.DAEMON_SET.newObject(component);
+        set.set("spec", BASE_DAEMON_SET.path("spec").deepCopy());
         set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
-        set.withObject("/spec").set("template", told(template, nodes));
+        set.withObject("/spec").set("template", withArguments(template, nodes));
         return set;
     }
 
-    static String invitationOf(NodeFacts node) {
+    static String invitationSecretName(NodeFacts node) {
         return name(INVITATION, node, "");
     }
 
@@ -130,15 +133,15 @@ final class PodTemplates {
         return object;
     }
 
-    private static String name(String what, NodeFacts node, String content) {
-        var whose =
+    private static String name(String prefix, NodeFacts node, String content) {
+        var nodePart =
                 node.name()
                         .substring(0, Math.min(node.name().length(), NODE_NAME_MAX))
                         .replace('.', '-');
-        return what + "-" + whose + "-" + ObjectDiff.digest(node.uid() + content);
+        return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
     }
 
-    private static ObjectNode told(ObjectNode template, Collection<NodeFacts> nodes) {
+    private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
         var pod = template.deepCopy();
         nodes.stream()
                 .flatMap(node -> AgentArguments.of(node).stream())
@@ -146,7 +149,7 @@ final class PodTemplates {
         return pod;
     }
 
-    private static void variable(ObjectNode pod, String source, String name, String key) {
+    private static void addEnvFrom(ObjectNode pod, String source, String name, String key) {
         pod.withArray(CONTAINER + "/env")
                 .addObject()
                 .put("name", "SELVEDGE_" + key.toUpperCase(Locale.ROOT))
@@ -157,30 +160,31 @@ final class PodTemplates {
     }
 
     /**
-     * Adds the fabric's root key to the pod, so that a host with the keys of another fabric can report the mismatch.
+     * Adds the fabric's root key to the pod, so that a host with the keys of another fabric can
+     * report the mismatch.
      */
-    private static ObjectNode under(JoinConfig welcome, ObjectNode pod) {
+    private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")
                 .addObject()
                 .put("name", "SELVEDGE_ROOT")
-                .put("value", welcome.root());
+                .put("value", joinConfig.root());
         return pod;
     }
 
     static ObjectNode agent(String component, Workloads workloads) {
-        var pod = SHIPPED.withObject("/spec/template").deepCopy();
+        var pod = BASE_DAEMON_SET.withObject("/spec/template").deepCopy();
         pod.withObject("/metadata/labels").put(COMPONENT, component);
         pod.withObject("/spec")
                 .put("serviceAccountName", "agent")
                 .put("automountServiceAccountToken", false);
         pod.withObject("/spec/initContainers/0").put("image", workloads.strongswanImage());
         var container = pod.withObject(CONTAINER).put("image", workloads.image());
-        for (var secret : workloads.said().path("imagePullSecrets")) {
+        for (var secret : workloads.spec().path("imagePullSecrets")) {
             pod.withArray("/spec/imagePullSecrets").addObject().set("name", secret);
         }
         var resources =
                 workloads
-                        .said()
+                        .spec()
                         .path("resources")
                         .path(component.equals(EDGE) ? "edge" : "cloudAgent");
         if (!resources.isEmpty()) {
@@ -197,7 +201,7 @@ final class PodTemplates {
         return pod;
     }
 
-    private static ObjectNode shipped() {
+    private static ObjectNode loadBase() {
         try (var yaml = PodTemplates.class.getResourceAsStream("cloud.yaml")) {
             return new ObjectMapper()
                     .valueToTree(

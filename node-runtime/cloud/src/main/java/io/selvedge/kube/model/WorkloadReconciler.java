@@ -19,128 +19,130 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets that agents use to join.
+ * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets
+ * that agents use to join.
  */
 final class WorkloadReconciler {
 
     /**
-     * The name of the ConfigMap in which the operator records its progress, for users and for the next operator instance.
+     * The name of the ConfigMap in which the operator records its progress, for users and for the
+     * next operator instance.
      */
-    private static final String STATE = "operator";
+    private static final String STATE_CONFIG_MAP = "operator";
 
-    /**
-     * The name of the Secret from which the first connector initializes the fabric.
-     */
-    private static final String AUTHORITY = "authority";
+    /** The name of the Secret from which the first connector initializes the fabric. */
+    private static final String AUTHORITY_SECRET = "authority";
 
     private static final int NOTES_MAX = 20;
 
-    /**
-     * The maximum number of pods created per round, because a round has all of them in memory.
-     */
+    /** The maximum number of pods created per round, because a round has all of them in memory. */
     private static final int NEW_PODS_MAX = 100;
 
     private final ClusterFacts facts;
     private final ClusterFacts.Workloads workloads;
-    private final JoinConfig welcome;
+    private final JoinConfig joinConfig;
     private final LiveObjects live;
 
     /**
-     * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the DaemonSet.
+     * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the
+     * DaemonSet.
      */
     private final JsonNode cloud;
 
-    /**
-     * The pod templates of the desired DaemonSets, by component.
-     */
+    /** The pod templates of the desired DaemonSets, by component. */
     private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
 
     WorkloadReconciler(
             ClusterFacts facts,
             ClusterFacts.Workloads workloads,
-            JoinConfig welcome,
+            JoinConfig joinConfig,
             LiveObjects live) {
         this.facts = facts;
         this.workloads = workloads;
-        this.welcome = welcome;
+        this.joinConfig = joinConfig;
         this.live = live;
         this.cloud = live.get(ManagedKind.DAEMON_SET, PodTemplates.CLOUD);
         if (facts.cni() != Cni.SELVEDGE) {
-            want(PodTemplates.CLOUD_AGENT);
+            addTemplate(PodTemplates.CLOUD_AGENT);
         }
-        if (!workloads.bare()) {
-            want(PodTemplates.EDGE);
+        if (!workloads.usesBarePods()) {
+            addTemplate(PodTemplates.EDGE);
         }
     }
 
-    private void want(String component) {
-        templates.put(component, PodTemplates.withToken(component, workloads, welcome));
+    private void addTemplate(String component) {
+        templates.put(component, PodTemplates.withToken(component, workloads, joinConfig));
     }
 
-    OperatorPlan round(Function<String, AgentRollingUpdate.Word> word) {
+    OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health) {
         var sets = ObjectDiff.between(ManagedKind.DAEMON_SET, live, daemonSets());
         var writes = new ArrayList<>(ObjectDiff.between(ManagedKind.SECRET, live, invitations()));
-        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
-        if (isOwn(handed)) {
+        var authoritySecret = live.get(ManagedKind.SECRET, AUTHORITY_SECRET);
+        if (isOwnAuthority(authoritySecret)) {
             writes.add(
                     new ApiWrite.Delete(
-                            ManagedKind.SECRET, AUTHORITY, handed.at("/metadata/uid").asText()));
+                            ManagedKind.SECRET,
+                            AUTHORITY_SECRET,
+                            authoritySecret.at("/metadata/uid").asText()));
         }
-        var state = live.get(ManagedKind.CONFIG_MAP, STATE).path("data");
-        var turn =
-                new AgentRollingUpdate.Turn(
+        var state = live.get(ManagedKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data");
+        var replacement =
+                new AgentRollingUpdate.Replacement(
                         state.path("node").asText(), state.path("pod").asText());
         // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
         // template.
         boolean settled =
                 sets.isEmpty()
-                        && isOfOneRelease()
+                        && isSameRelease()
                         && live.of(ManagedKind.DAEMON_SET).values().stream()
-                                .allMatch(WorkloadReconciler::isHeeded);
+                                .allMatch(WorkloadReconciler::isObserved);
         var hashes = new HashMap<AgentPod, String>();
-        var move =
+        var step =
                 settled
                         ? new AgentRollingUpdate(
                                         facts.nodes(),
-                                        live.pods().stream().filter(this::isKept).toList(),
+                                        live.pods().stream().filter(this::isManaged).toList(),
                                         pod -> hashes.computeIfAbsent(pod, this::hashFor),
-                                        word)
-                                .after(turn)
-                        : new AgentRollingUpdate.Move(
-                                turn,
+                                        health)
+                                .nextStep(replacement)
+                        : new AgentRollingUpdate.Step(
+                                replacement,
                                 List.of(),
-                                isOfOneRelease()
+                                isSameRelease()
                                         ? "waiting for Kubernetes to observe the updated DaemonSets"
-                                        : "the image in the Fabric differs from the image in" + " the chart: change images with 'helm upgrade'",
+                                        : "the image in the Fabric differs from the image in"
+                                                + " the chart: change images with 'helm upgrade'",
                                 true);
-        writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(move)));
+        writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(step)));
         writes.addAll(sets);
-        writes.addAll(move.deletions());
-        live.pods().stream().filter(this::isLeftOver).forEach(pod -> writes.add(pod.deletion()));
+        writes.addAll(step.deletions());
+        live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
         if (settled) {
             writes.addAll(missingPods());
         }
-        return new OperatorPlan(writes, move.waits());
+        return new OperatorPlan(writes, step.inProgress());
     }
 
     /**
-     * Returns whether the Secret contains this fabric's authority. The connector already has that authority, so the Secret is no longer needed.
+     * Returns whether the Secret contains this fabric's authority. The connector already has that
+     * authority, so the Secret is no longer needed.
      */
-    private boolean isOwn(JsonNode secret) {
+    private boolean isOwnAuthority(JsonNode secret) {
         var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
-        return new String(root, StandardCharsets.UTF_8).strip().equals(welcome.root());
+        return new String(root, StandardCharsets.UTF_8).strip().equals(joinConfig.root());
     }
 
     /**
-     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. Helm updates the DaemonSet before the Fabric, but connectors must be updated last.
+     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. Helm
+     * updates the DaemonSet before the Fabric, but connectors must be updated last.
      */
-    private boolean isOfOneRelease() {
+    private boolean isSameRelease() {
         var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
         return agents.isMissingNode() || agents.asText().equals(workloads.image());
     }
 
-    private static boolean isHeeded(JsonNode set) {
-        return !ObjectDiff.isGoing(set)
+    private static boolean isObserved(JsonNode set) {
+        return !ObjectDiff.isTerminating(set)
                 && set.at("/status/observedGeneration").asLong()
                         >= set.at("/metadata/generation").asLong();
     }
@@ -152,7 +154,7 @@ final class WorkloadReconciler {
                     facts.nodes().values().stream()
                             .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
                             .toList();
-            sets.add(facts.owned(PodTemplates.daemonSet(component, template, nodes)));
+            sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, nodes)));
         });
         return sets;
     }
@@ -160,9 +162,9 @@ final class WorkloadReconciler {
     private List<ObjectNode> invitations() {
         var secrets = new ArrayList<ObjectNode>();
         for (var node : facts.bareEdges()) {
-            var invitation = welcome.invitations().get(node.name());
+            var invitation = joinConfig.invitations().get(node.name());
             if (invitation != null) {
-                var secret = ManagedKind.SECRET.named(PodTemplates.invitationOf(node));
+                var secret = ManagedKind.SECRET.newObject(PodTemplates.invitationSecretName(node));
                 secret.putObject("data")
                         .put(
                                 PodTemplates.INVITATION,
@@ -175,82 +177,93 @@ final class WorkloadReconciler {
         return secrets;
     }
 
-    private List<ObjectNode> configMaps(AgentRollingUpdate.Move move) {
+    private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
         var maps = new ArrayList<ObjectNode>();
         var notes = new ArrayList<String>();
-        if (welcome.entrance().isEmpty()) {
+        if (joinConfig.joinEndpoint().isEmpty()) {
             notes.add(
-                    "agents cannot join automatically: the cloud node that reads" + " the intent needs a public address and the setting" + " selvedge.node.authority.tokens.accepted = on");
+                    "agents cannot join automatically: the cloud node that reads"
+                            + " the intent needs a public address and the setting"
+                            + " selvedge.node.authority.tokens.accepted = on");
         } else {
-            maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
-            maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
+            maps.add(
+                    facts.ownedByFabric(
+                            ManagedKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
+            maps.getLast()
+                    .putObject("data")
+                    .put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
         }
-        var handed = live.get(ManagedKind.SECRET, AUTHORITY);
-        if (!handed.isMissingNode() && !isOwn(handed)) {
+        var authoritySecret = live.get(ManagedKind.SECRET, AUTHORITY_SECRET);
+        if (!authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret)) {
             notes.add(
-                    "the Secret 'authority' is ignored because the connector" + " already has a different authority: delete the Secret, or" + " uninstall with uninstall.authority=true to start over");
+                    "the Secret 'authority' is ignored because the connector"
+                            + " already has a different authority: delete the Secret, or"
+                            + " uninstall with uninstall.authority=true to start over");
         }
         notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
                 .flatMap(node -> AgentArguments.ignored(node.name(), node.arguments()).stream())
                 .limit(NOTES_MAX)
                 .forEach(notes::add);
-        maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(STATE)));
+        maps.add(facts.ownedByFabric(ManagedKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
         maps.getLast()
                 .putObject("data")
-                .put("state", move.says())
+                .put("state", step.message())
                 .put(
                         "observed",
                         workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
-                .put("node", move.turn().node())
-                .put("pod", move.turn().pod())
+                .put("node", step.replacement().node())
+                .put("pod", step.replacement().pod())
                 .put("notes", String.join("\n", notes));
         return maps;
     }
 
     /**
-     * Returns the writes that create pods for bare edges that have none. A terminating pod also blocks the creation, so that a node never has two pods.
+     * Returns the writes that create pods for bare edges that have none. A terminating pod also
+     * blocks the creation, so that a node never has two pods.
      */
     private List<ApiWrite> missingPods() {
-        var taken = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
+        var nodesWithPods = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
         return facts.bareEdges().stream()
-                .filter(node -> !taken.contains(node.name()))
+                .filter(node -> !nodesWithPods.contains(node.name()))
                 .limit(NEW_PODS_MAX)
                 .<ApiWrite>map(node ->
                         new ApiWrite.CreatePod(
-                                facts.owned(PodTemplates.pod(node, templateOf(node)))))
+                                facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
                 .toList();
     }
 
     /**
-     * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod would be recreated if it were deleted.
+     * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod
+     * would be recreated if it were deleted.
      */
-    private boolean isKept(AgentPod pod) {
+    private boolean isManaged(AgentPod pod) {
         var node = facts.nodes().get(pod.node());
         return node != null
-                && !isLeftOver(pod)
+                && !isObsolete(pod)
                 && (pod.component().equals(PodTemplates.EDGE)
                         ? node.edge()
                         : !node.edge()
-                                && (pod.isOfCloud()
-                                        ? !cloud.isMissingNode() && !ObjectDiff.isGoing(cloud)
+                                && (pod.isCloudPod()
+                                        ? !cloud.isMissingNode() && !ObjectDiff.isTerminating(cloud)
                                         : templates.containsKey(pod.component())));
     }
 
     /**
-     * Returns whether the pod is a bare edge pod that a DaemonSet would delete, because it has terminated or its node is no longer an edge.
+     * Returns whether the pod is a bare edge pod that a DaemonSet would delete, because it has
+     * terminated or its node is no longer an edge.
      */
-    private boolean isLeftOver(AgentPod pod) {
+    private boolean isObsolete(AgentPod pod) {
         var node = facts.nodes().get(pod.node());
         return node != null
-                && pod.loose()
+                && pod.bare()
                 && pod.component().equals(PodTemplates.EDGE)
                 && pod.phase() != Phase.DELETED
                 && (!node.edge() || pod.phase() == Phase.ENDED);
     }
 
     private String hashFor(AgentPod pod) {
-        if (pod.isOfCloud()) {
+        if (pod.isCloudPod()) {
             return ObjectDiff.hashOf(cloud.at("/spec/template"));
         }
         var template = templates.get(pod.component());
@@ -261,6 +274,6 @@ final class WorkloadReconciler {
     }
 
     private ObjectNode templateOf(NodeFacts edge) {
-        return PodTemplates.ofBareEdge(edge, workloads, welcome);
+        return PodTemplates.ofBareEdge(edge, workloads, joinConfig);
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.kube.operator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifest;
 import io.selvedge.kube.model.ClusterFacts;
@@ -29,81 +29,83 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the fields that the operator needs from the Fabric, Node and Cluster objects, which are already watched for the intent. Thread-safe.
+ * Caches the fields that the operator needs from the Fabric, Node and Cluster objects, which are
+ * already watched for the intent. Thread-safe.
  */
 public final class ClusterObjects implements ObjectListener {
 
-    private static final String ARGUMENT = "argument.fabedge.io/";
+    private static final String ARGUMENT_PREFIX = "argument.fabedge.io/";
     private static final int ARGUMENTS_MAX = 40;
     private static final int VALUE_MAX = 64;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private record SeenFabric(String uid, ClusterFacts.@Nullable Workloads workloads) {}
+    private record CachedFabric(String uid, ClusterFacts.@Nullable Workloads workloads) {}
 
-    private record SeenNode(
+    private record CachedNode(
             String uid,
-            boolean heard,
-            boolean pending,
+            boolean kubeletReachable,
+            boolean migrationPending,
             boolean hasSubnets,
             SortedMap<String, String> arguments) {}
 
-    private final Map<String, SeenFabric> fabrics = new ConcurrentHashMap<>();
-    private final Map<String, SeenNode> nodes = new ConcurrentHashMap<>();
+    private final Map<String, CachedFabric> fabrics = new ConcurrentHashMap<>();
+    private final Map<String, CachedNode> nodes = new ConcurrentHashMap<>();
     private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
     private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
-    private final Semaphore pools = new Semaphore(0);
+    private final Semaphore poolChanges = new Semaphore(0);
 
     @Override
-    public void saw(IntentKind kind, GenericKubernetesResource object, Declared.Whole declared) {
+    public void onUpdate(
+            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
         var metadata = object.getMetadata();
         if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
-            gone(
+            onDelete(
                     kind,
                     metadata.getName()); // Otherwise the operator would recreate the objects whose
-                                         // deletion the Fabric is waiting for.
+            // deletion the Fabric is waiting for.
             return;
         }
         switch (kind) {
             case FABRIC ->
                     fabrics.put(
                             metadata.getName(),
-                            new SeenFabric(metadata.getUid(), workloads(object)));
+                            new CachedFabric(metadata.getUid(), workloads(object)));
             case NODE -> nodes.put(metadata.getName(), node(object));
             case CLUSTER ->
                     declared.declarations()
                             .forEach(each -> {
                                 if (each instanceof Declaration.OfCluster(var name, _, var cidrs)) {
-                                    clusters.put(name, cidrs.stream().map(Located::value).toList());
+                                    clusters.put(
+                                            name, cidrs.stream().map(LocatedValue::value).toList());
                                 }
                             });
-            case POOL -> pools.release();
+            case POOL -> poolChanges.release();
             default -> {}
         }
     }
 
     @Override
-    public void gone(IntentKind kind, String name) {
+    public void onDelete(IntentKind kind, String name) {
         names(kind).remove(name);
         if (kind == IntentKind.POOL) {
-            pools.release();
+            poolChanges.release();
         }
     }
 
     @Override
-    public void listed(IntentKind kind, Set<String> names) {
+    public void onList(IntentKind kind, Set<String> names) {
         names(kind).retainAll(names);
         listed.add(kind);
     }
 
-    /**
-     * Returns a semaphore that is released whenever an IPPool changes.
-     */
-    Semaphore pools() {
-        return pools;
+    /** Returns a semaphore that is released whenever an IPPool changes. */
+    Semaphore poolChanges() {
+        return poolChanges;
     }
 
     /**
-     * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet, if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
+     * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet,
+     * if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
      */
     @Nullable ClusterFacts facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
         var fabric = fabrics.get(intent.fabric().cluster());
@@ -115,18 +117,23 @@ public final class ClusterObjects implements ObjectListener {
         var grants = granted.get();
         var facts = new TreeMap<String, NodeFacts>();
         nodes.forEach((name, seen) -> {
-            var wanted = intent.nodes().get(name);
+            var desired = intent.nodes().get(name);
             var grant = grants.get(name);
-            if (wanted != null) {
-                boolean edge = wanted.roles().contains(Role.EDGE) && !seen.pending();
-                var pooled =
-                        grant != null && edge && wanted.podCidrs().isEmpty() && !seen.hasSubnets()
-                                ? ofPools(grant, intent)
+            if (desired != null) {
+                boolean edge = desired.roles().contains(Role.EDGE) && !seen.migrationPending();
+                var allocatedCidrs =
+                        grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
+                                ? cidrsInPools(grant, intent)
                                 : List.<Cidr>of();
                 facts.put(
                         name,
                         new NodeFacts(
-                                name, seen.uid(), edge, seen.heard(), seen.arguments(), pooled));
+                                name,
+                                seen.uid(),
+                                edge,
+                                seen.kubeletReachable(),
+                                seen.arguments(),
+                                allocatedCidrs));
             }
         });
         return new ClusterFacts(
@@ -134,9 +141,10 @@ public final class ClusterObjects implements ObjectListener {
     }
 
     /**
-     * Returns the grant's pod CIDRs that are within a current pod pool. The grant may be older than the intent.
+     * Returns the grant's pod CIDRs that are within a current pod pool. The grant may be older than
+     * the intent.
      */
-    private static List<Cidr> ofPools(NodeGrant grant, Intent intent) {
+    private static List<Cidr> cidrsInPools(NodeGrant grant, Intent intent) {
         return grant.podCidrs().stream()
                 .filter(cidr ->
                         intent.fabric().podPools().stream()
@@ -154,19 +162,20 @@ public final class ClusterObjects implements ObjectListener {
     }
 
     private static ClusterFacts.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
-        return fabric.get("spec", "workloads") instanceof Map<?, ?> said
-                        && said.get("image") instanceof String
+        return fabric.get("spec", "workloads") instanceof Map<?, ?> spec
+                        && spec.get("image") instanceof String
                 ? new ClusterFacts.Workloads(
-                        JSON.valueToTree(said),
+                        JSON.valueToTree(spec),
                         Objects.requireNonNullElse(fabric.getMetadata().getGeneration(), 0L))
                 : null;
     }
 
     /**
-     * Extracts the relevant fields of a Node. The kubelet is considered reachable unless Ready is Unknown, because a Node without a pod network is not Ready although its kubelet reports.
+     * Extracts the relevant fields of a Node. The kubelet is considered reachable unless Ready is
+     * Unknown, because a Node without a pod network is not Ready although its kubelet reports.
      */
-    private static SeenNode node(GenericKubernetesResource node) {
-        boolean heard =
+    private static CachedNode node(GenericKubernetesResource node) {
+        boolean kubeletReachable =
                 node.get("status", "conditions") instanceof List<?> conditions
                         && conditions.stream()
                                 .anyMatch(each ->
@@ -178,14 +187,15 @@ public final class ClusterObjects implements ObjectListener {
                         node.getMetadata().getAnnotations(), Map.<String, String>of());
         var arguments = new TreeMap<String, String>();
         annotations.forEach((key, value) -> {
-            if (key.startsWith(ARGUMENT) && arguments.size() < ARGUMENTS_MAX) {
+            if (key.startsWith(ARGUMENT_PREFIX) && arguments.size() < ARGUMENTS_MAX) {
                 arguments.put(
-                        key.substring(ARGUMENT.length()), value.length() > VALUE_MAX ? "" : value);
+                        key.substring(ARGUMENT_PREFIX.length()),
+                        value.length() > VALUE_MAX ? "" : value);
             }
         });
-        return new SeenNode(
+        return new CachedNode(
                 node.getMetadata().getUid(),
-                heard,
+                kubeletReachable,
                 Objects.requireNonNullElse(node.getMetadata().getLabels(), Map.<String, String>of())
                         .containsKey(NodeManifest.MIGRATION),
                 annotations.containsKey(NodeManifest.SUBNETS),

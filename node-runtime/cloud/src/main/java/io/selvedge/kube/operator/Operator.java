@@ -20,103 +20,96 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of the fabric waits for the operator.
+ * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of
+ * the fabric waits for the operator.
  */
 public record Operator(ClusterObjects objects, Host host) implements ResourceLoop.Model {
 
-    /**
-     * The cloud node on which the operator runs.
-     */
+    /** The cloud node on which the operator runs. */
     public interface Host {
-        /**
-         * Returns whether this cloud node is the one that currently runs the operator.
-         */
-        boolean isOnDuty();
+        /** Returns whether this cloud node is the one that currently runs the operator. */
+        boolean isLeader();
 
-        /**
-         * Returns the current intent, or null if none has been accepted yet.
-         */
-        @Nullable Intent wanted();
+        /** Returns the current intent, or null if none has been accepted yet. */
+        @Nullable Intent intent();
 
-        /**
-         * Returns the current grants, by node name.
-         */
+        /** Returns the current grants, by node name. */
         Map<String, NodeGrant> grants();
 
         /**
-         * Returns the join configuration, with an invitation for each of the given edges that needs one. Invitations are reused while they are valid.
+         * Returns the join configuration, with an invitation for each of the given edges that needs
+         * one. Invitations are reused while they are valid.
          */
-        JoinConfig welcome(List<String> edges) throws IOException;
+        JoinConfig joinConfig(List<String> edges) throws IOException;
 
         /**
          * Polls all nodes over the fabric for their health, and blocks until the results are in.
          */
-        Map<String, NodePollResult.Told> ask();
+        Map<String, NodePollResult.NodeReport> pollNodes();
 
-        /**
-         * Reports why the objects cannot be reconciled. Null clears the error.
-         */
-        void trouble(@Nullable String why);
+        /** Reports why the objects cannot be reconciled. Null clears the error. */
+        void reportError(@Nullable String error);
     }
 
-    /**
-     * Returns the reconcile loop, which runs until its thread is interrupted.
-     */
-    public Runnable on(ApiAccess access) {
-        return new ResourceLoop(access, this, objects.pools());
+    /** Returns the reconcile loop, which runs until its thread is interrupted. */
+    public Runnable loop(ApiAccess access) {
+        return new ResourceLoop(access, this, objects.poolChanges());
     }
 
     @Override
     public @Nullable ClusterFacts facts() {
-        var intent = host.wanted();
-        return intent == null || !isOnDuty() ? null : objects.facts(intent, host::grants);
+        var intent = host.intent();
+        return intent == null || !isLeader() ? null : objects.facts(intent, host::grants);
     }
 
     @Override
-    public boolean isOnDuty() {
-        return host.isOnDuty();
+    public boolean isLeader() {
+        return host.isLeader();
     }
 
     @Override
-    public OperatorPlan round(ClusterFacts facts, LiveObjects live) throws IOException {
-        var welcome = host.welcome(facts.bareEdges().stream().map(NodeFacts::name).toList());
-        var asked = new ArrayList<Map<String, NodePollResult.Told>>(1);
+    public OperatorPlan reconcile(ClusterFacts facts, LiveObjects live) throws IOException {
+        var config = host.joinConfig(facts.bareEdges().stream().map(NodeFacts::name).toList());
+        var pollCache = new ArrayList<Map<String, NodePollResult.NodeReport>>(1);
         return OperatorPlan.of(
                 facts,
-                welcome,
+                config,
                 live,
                 node -> {
-                    if (asked.isEmpty()) {
-                        asked.add(host.ask());
+                    if (pollCache.isEmpty()) {
+                        pollCache.add(host.pollNodes());
                     }
-                    return word(
-                            node, facts.fabric().connectors().containsKey(node), asked.getFirst());
+                    return health(
+                            node,
+                            facts.fabric().connectors().containsKey(node),
+                            pollCache.getFirst());
                 });
     }
 
     @Override
-    public void trouble(@Nullable String why) {
-        host.trouble(why);
+    public void reportError(@Nullable String error) {
+        host.reportError(error);
     }
 
     /**
-     * Classifies a node's health from the poll results. In a large fabric some edge is always offline, so a connector is healthy if it reaches most nodes, including all that respond.
+     * Classifies a node's health from the poll results. In a large fabric some edge is always
+     * offline, so a connector is healthy if it reaches most nodes, including all that respond.
      */
-    static AgentRollingUpdate.Word word(
-            String node, boolean connector, Map<String, NodePollResult.Told> all) {
-        var told = all.get(node);
-        if (told == null || !told.answers()) {
-            return AgentRollingUpdate.Word.NONE;
+    static AgentRollingUpdate.NodeHealth health(
+            String node, boolean connector, Map<String, NodePollResult.NodeReport> all) {
+        var report = all.get(node);
+        if (report == null || !report.responded()) {
+            return AgentRollingUpdate.NodeHealth.UNRESPONSIVE;
         }
-        if (!told.current()
-                || (told.carrying() == 0 && all.size() > 1)
-                || told.silent().stream()
+        if (!report.upToDate()
+                || (report.healthy() == 0 && all.size() > 1)
+                || report.unreachable().stream()
                         .map(all::get)
-                        .anyMatch(peer -> peer != null && peer.answers())) {
-            return AgentRollingUpdate.Word.AILS;
+                        .anyMatch(peer -> peer != null && peer.responded())) {
+            return AgentRollingUpdate.NodeHealth.DEGRADED;
         }
-        return told.silent().isEmpty() || (connector && 2 * told.carrying() >= all.size())
-                ? AgentRollingUpdate.Word.CARRIES
-                : AgentRollingUpdate.Word.CARRIES_TO_LIVING;
+        return report.unreachable().isEmpty() || (connector && 2 * report.healthy() >= all.size())
+                ? AgentRollingUpdate.NodeHealth.HEALTHY
+                : AgentRollingUpdate.NodeHealth.PEERS_OFFLINE;
     }
 }

@@ -24,11 +24,12 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and throw {@link KubernetesClientException} on failure.
+ * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and
+ * throw {@link KubernetesClientException} on failure.
  */
 public final class ResourceApi implements AutoCloseable {
 
-    private static final long PAGE = 100;
+    private static final long PAGE_SIZE = 100;
 
     private final ClusterClient client;
     private final Map<ManagedKind, Long> versions = new EnumMap<>(ManagedKind.class);
@@ -38,7 +39,8 @@ public final class ResourceApi implements AutoCloseable {
     }
 
     /**
-     * Lists the objects of the given kinds directly from the API server. No cache is involved, so the result reflects all earlier writes.
+     * Lists the objects of the given kinds directly from the API server. No cache is involved, so
+     * the result reflects all earlier writes.
      */
     public LiveObjects list(Set<ManagedKind> kinds) {
         var objects = new EnumMap<ManagedKind, Map<String, JsonNode>>(ManagedKind.class);
@@ -56,7 +58,7 @@ public final class ResourceApi implements AutoCloseable {
                                     .put(each.getMetadata().getName(), object);
                         }
                     };
-            versions.put(kind, client.list(kind, PAGE, collect));
+            versions.put(kind, client.list(kind, PAGE_SIZE, collect));
         }
         return new LiveObjects(objects, pods);
     }
@@ -90,9 +92,10 @@ public final class ResourceApi implements AutoCloseable {
     }
 
     /**
-     * Starts watches that run the callback, on any thread, when a listed object may have changed. IPPools are excluded because they are watched together with the intent.
+     * Starts watches that run the callback, on any thread, when a listed object may have changed.
+     * IPPools are excluded because they are watched together with the intent.
      */
-    void onChange(Runnable changed) {
+    void onChange(Runnable callback) {
         versions.forEach((kind, version) -> {
             if (kind != ManagedKind.IP_POOL) {
                 client.watch(
@@ -100,10 +103,10 @@ public final class ResourceApi implements AutoCloseable {
                         version,
                         (action, _) -> {
                             if (action != Watcher.Action.BOOKMARK) {
-                                changed.run();
+                                callback.run();
                             }
                         },
-                        _ -> changed.run());
+                        _ -> callback.run());
             }
         });
     }

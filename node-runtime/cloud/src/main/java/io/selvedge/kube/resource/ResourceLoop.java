@@ -20,142 +20,143 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the operator's reconcile loop until interrupted: lists the objects, applies the writes that the model computes, and waits for a change.
- * <p>No object state is retained between rounds, so the process can be killed at any point and simply starts a new round.
+ * Runs the operator's reconcile loop until interrupted: lists the objects, applies the writes that
+ * the model computes, and waits for a change.
+ *
+ * <p>No object state is retained between rounds, so the process can be killed at any point and
+ * simply starts a new round.
  */
 public final class ResourceLoop implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResourceLoop.class);
 
     /**
-     * The interval for checking whether the model's inputs have changed. The check does not contact the API server.
+     * The interval for checking whether the model's inputs have changed. The check does not contact
+     * the API server.
      */
-    private static final Duration GLANCE = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** The maximum time between two rounds, because a watch can fail without any notification. */
+    private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
+
+    private static final Duration MIN_ROUND_INTERVAL = Duration.ofMillis(500);
+
+    /** The number of consecutive failures that are tolerated before an error is reported. */
+    private static final int TOLERATED_FAILURES = 2;
 
     /**
-     * The maximum time between two rounds, because a watch can fail without any notification.
-     */
-    private static final Duration RESYNC = Duration.ofMinutes(5);
-
-    private static final Duration REST = Duration.ofMillis(500);
-
-    /**
-     * The number of consecutive failures that are tolerated before an error is reported.
-     */
-    private static final int BLIPS = 2;
-
-    /**
-     * Computes the desired state for the reconcile loop. All methods are called on the loop's thread.
+     * Computes the desired state for the reconcile loop. All methods are called on the loop's
+     * thread.
      */
     public interface Model {
         /**
-         * Returns the current inputs, or null while the operator must not act. Must be cheap, because it is polled.
+         * Returns the current inputs, or null while the operator must not act. Must be cheap,
+         * because it is polled.
          */
         @Nullable ClusterFacts facts();
 
-        boolean isOnDuty();
+        boolean isLeader();
 
-        OperatorPlan round(ClusterFacts facts, LiveObjects live) throws IOException;
+        OperatorPlan reconcile(ClusterFacts facts, LiveObjects live) throws IOException;
 
-        /**
-         * Reports why the objects cannot be reconciled. Null clears the error.
-         */
-        void trouble(@Nullable String why);
+        /** Reports why the objects cannot be reconciled. Null clears the error. */
+        void reportError(@Nullable String error);
     }
 
     private final ApiAccess access;
     private final Model model;
-    private final Semaphore news;
-    private Backoff pause = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
+    private final Semaphore changes;
+    private Backoff backoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
     private int failures;
 
     /**
      * Creates the loop.
+     *
      * @param changes a semaphore that other components release to trigger a new round
      */
-    public ResourceLoop(ApiAccess access, Model model, Semaphore news) {
+    public ResourceLoop(ApiAccess access, Model model, Semaphore changes) {
         this.access = access;
         this.model = model;
-        this.news = news;
+        this.changes = changes;
     }
 
     @Override
     public void run() {
         try {
             while (true) {
-                news.drainPermits();
+                changes.drainPermits();
                 var facts = model.facts();
                 if (facts == null) {
-                    model.trouble(null);
-                    await(null, RESYNC);
+                    model.reportError(null);
+                    await(null, RESYNC_INTERVAL);
                 } else {
-                    attempt(facts);
+                    runRound(facts);
                 }
-                Thread.sleep(REST);
+                Thread.sleep(MIN_ROUND_INTERVAL);
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void attempt(ClusterFacts facts) throws InterruptedException {
+    private void runRound(ClusterFacts facts) throws InterruptedException {
         try (var api = new ResourceApi(access)) {
-            long began = System.nanoTime();
+            long start = System.nanoTime();
             var live = api.list(facts.kinds());
-            var listing = Duration.ofNanos(System.nanoTime() - began);
-            var round = model.round(facts, live);
-            write(api, round.writes());
+            var listing = Duration.ofNanos(System.nanoTime() - start);
+            var plan = model.reconcile(facts, live);
+            write(api, plan.writes());
             failures = 0;
-            model.trouble(null);
+            model.reportError(null);
             // Limit the load on the API server: in a large cluster, some pod is always changing.
             Thread.sleep(listing.multipliedBy(4));
-            api.onChange(news::release);
-            pause =
-                    await(facts, round.waits() ? pause.pause() : RESYNC) || !round.waits()
-                            ? pause.reset()
-                            : pause.doubled();
+            api.onChange(changes::release);
+            backoff =
+                    await(facts, plan.requeue() ? backoff.pause() : RESYNC_INTERVAL)
+                                    || !plan.requeue()
+                            ? backoff.reset()
+                            : backoff.doubled();
         } catch (IOException | RuntimeException failed) {
-            if (++failures > BLIPS) {
-                model.trouble(why(failed));
+            if (++failures > TOLERATED_FAILURES) {
+                model.reportError(describe(failed));
             }
-            await(facts, pause.pause());
-            pause = pause.doubled();
+            await(facts, backoff.pause());
+            backoff = backoff.doubled();
         }
     }
 
     /**
-     * Applies the writes. A rejected write does not block the others; the last rejection is thrown at the end.
+     * Applies the writes. A rejected write does not block the others; the last rejection is thrown
+     * at the end.
      */
     private void write(ResourceApi api, List<ApiWrite> writes) {
-        KubernetesClientException refused = null;
+        KubernetesClientException rejected = null;
         for (var write : writes) {
-            if (!model.isOnDuty()) {
+            if (!model.isLeader()) {
                 return;
             }
             try {
                 api.write(write);
                 if (write instanceof ApiWrite.Delete(var kind, var name, _)) {
-                    LOG.info("deleted {} {}", kind.title(), name);
+                    LOG.info("deleted {} {}", kind.kindName(), name);
                 }
             } catch (KubernetesClientException failed) {
-                if (!ApiAccess.isAboutTheObject(failed)) {
+                if (!ApiAccess.isObjectError(failed)) {
                     throw failed;
                 }
-                refused = failed;
+                rejected = failed;
             }
         }
-        if (refused != null) {
-            throw refused;
+        if (rejected != null) {
+            throw rejected;
         }
     }
 
-    /**
-     * Waits for a change or until the timeout expires, and returns whether anything changed.
-     */
-    private boolean await(@Nullable ClusterFacts known, Duration longest)
+    /** Waits for a change or until the timeout expires, and returns whether anything changed. */
+    private boolean await(@Nullable ClusterFacts known, Duration timeout)
             throws InterruptedException {
-        for (long left = longest.toMillis(); left > 0; left -= GLANCE.toMillis()) {
-            if (news.tryAcquire(Math.min(left, GLANCE.toMillis()), TimeUnit.MILLISECONDS)
+        for (long left = timeout.toMillis(); left > 0; left -= POLL_INTERVAL.toMillis()) {
+            if (changes.tryAcquire(Math.min(left, POLL_INTERVAL.toMillis()), TimeUnit.MILLISECONDS)
                     || !Objects.equals(known, model.facts())) {
                 return true;
             }
@@ -163,7 +164,7 @@ public final class ResourceLoop implements Runnable {
         return false;
     }
 
-    private static String why(Exception failed) {
-        return ApiAccess.why(failed, "apply the RBAC manifests in deploy/chart/operator");
+    private static String describe(Exception failed) {
+        return ApiAccess.describe(failed, "apply the RBAC manifests in deploy/chart/operator");
     }
 }

@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The Deployment of FabEdge's operator, whose command-line flags describe the network configuration.
+ * The Deployment of FabEdge's operator, whose command-line flags describe the network
+ * configuration.
  */
 record FabEdgeOperator(ObjectNode deployment) {
     private static final String CONTAINER = "/spec/template/spec/containers/0";
@@ -22,21 +23,23 @@ record FabEdgeOperator(ObjectNode deployment) {
     static final String PENDING = "pending";
 
     /**
-     * Returns the value of a flag, or an empty string if it is not set. If the flag is repeated, the last value wins.
+     * Returns the value of a flag, or an empty string if it is not set. If the flag is repeated,
+     * the last value wins.
      */
     String flag(String name) {
         var value = "";
         for (var each : deployment.at(CONTAINER + "/args")) {
-            var said = each.asText().split("=", 2);
-            if (said[0].equals("--" + name)) {
-                value = said.length == 1 ? "true" : said[1];
+            var parts = each.asText().split("=", 2);
+            if (parts[0].equals("--" + name)) {
+                value = parts.length == 1 ? "true" : parts[1];
             }
         }
         return value;
     }
 
     /**
-     * Returns whether FabEdge's operator is restricted to the edges that are still waiting to be migrated.
+     * Returns whether FabEdge's operator is restricted to the edges that are still waiting to be
+     * migrated.
      */
     boolean isPrepared() {
         return flag(EDGE_LABELS).contains(NodeManifest.MIGRATION);
@@ -54,7 +57,8 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     /**
-     * Returns a Fabric that is equivalent to FabEdge's configuration, with the given node as its connector.
+     * Returns a Fabric that is equivalent to FabEdge's configuration, with the given node as its
+     * connector.
      */
     ObjectNode fabric(String connector) {
         var fabric =
@@ -66,7 +70,7 @@ record FabEdgeOperator(ObjectNode deployment) {
         var spec = fabric.withObject("spec").put("cloudCNI", flag("cni-type"));
         list("cluster-cidr").forEach(spec.withArray("clusterCIDRs")::add);
         list("connector-subnets").forEach(spec.withArray("serviceCIDRs")::add);
-        for (var family : pools()) {
+        for (var family : poolFamilies()) {
             spec.withArray("clusterCIDRs").add(flag("edge-pod-cidr" + family));
             spec.withArray("podPools")
                     .addObject()
@@ -80,15 +84,16 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     /**
-     * Returns the Helm chart values that are equivalent to FabEdge's flags. The connector node and its addresses are left for the user to set.
+     * Returns the Helm chart values that are equivalent to FabEdge's flags. The connector node and
+     * its addresses are left for the user to set.
      */
-    Map<String, Object> values() {
+    Map<String, Object> chartValues() {
         var cluster = new LinkedHashMap<String, Object>();
         cluster.put("name", flag("cluster"));
         cluster.put("cniType", flag("cni-type"));
         cluster.put("clusterCIDR", list("cluster-cidr"));
         cluster.put("serviceClusterIPRange", list("connector-subnets"));
-        for (var family : pools()) {
+        for (var family : poolFamilies()) {
             cluster.put("edgePodCIDR" + family, flag("edge-pod-cidr" + family));
             cluster.put("edgeCIDRMaskSize" + family, maskSize(family));
         }
@@ -103,33 +108,40 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     /**
-     * Returns notes on the differences between FabEdge and Selvedge that do not depend on individual nodes.
+     * Returns notes on the differences between FabEdge and Selvedge that do not depend on
+     * individual nodes.
      */
     List<String> notes() {
         var notes = new ArrayList<String>();
         if (flag("cluster-role").equals("member")) {
             notes.add(
-                    "this is a FabEdge member cluster, but Selvedge does not" + " support tunnels to other clusters yet");
+                    "this is a FabEdge member cluster, but Selvedge does not"
+                            + " support tunnels to other clusters yet");
         }
         if (flag("connector-as-mediator").equals("true")) {
             notes.add(
-                    "UDP hole punching between two NATs needs UDP port 3478 open on" + " the connector; otherwise the connector relays the traffic");
+                    "UDP hole punching between two NATs needs UDP port 3478 open on"
+                            + " the connector; otherwise the connector relays the traffic");
         }
 
-        if (isOn("AUTO_NETWORKING")) {
+        if (isEnabled("AUTO_NETWORKING")) {
             notes.add(
-                    "FabEdge lets edges on the same LAN communicate unencrypted and" + " without a Community; with Selvedge they need a Community and" + " the label selvedge.io/site");
+                    "FabEdge lets edges on the same LAN communicate unencrypted and"
+                            + " without a Community; with Selvedge they need a Community and"
+                            + " the label selvedge.io/site");
         }
-        if (isOn("ENABLE_PROXY")) {
+        if (isEnabled("ENABLE_PROXY")) {
             notes.add(
-                    "the rules of FabEdge's built-in kube-proxy remain until an" + " edge reboots; Selvedge's rules take precedence over them");
+                    "the rules of FabEdge's built-in kube-proxy remain until an"
+                            + " edge reboots; Selvedge's rules take precedence over them");
         }
         notes.add(
-                "edge pods can reach cloud hosts (and cloud pods edge hosts) by" + " InternalIP only if cluster.nodeCIDRs includes those addresses");
+                "edge pods can reach cloud hosts (and cloud pods edge hosts) by"
+                        + " InternalIP only if cluster.nodeCIDRs includes those addresses");
         return notes;
     }
 
-    private boolean isOn(String argument) {
+    private boolean isEnabled(String argument) {
         return deployment
                 .at(CONTAINER + "/env")
                 .valueStream()
@@ -139,9 +151,10 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     /**
-     * Returns the flag suffix of each address family that has an edge pod pool: empty for IPv4 and "6" for IPv6.
+     * Returns the flag suffix of each address family that has an edge pod pool: empty for IPv4 and
+     * "6" for IPv6.
      */
-    private List<String> pools() {
+    private List<String> poolFamilies() {
         return Stream.of("", "6")
                 .filter(family ->
                         flag("cni-type").equals("calico")
@@ -150,8 +163,8 @@ record FabEdgeOperator(ObjectNode deployment) {
     }
 
     private int maskSize(String family) {
-        var said = flag("edge-cidr-mask-size" + family);
-        return said.isEmpty() ? (family.isEmpty() ? 24 : 64) : Integer.parseInt(said);
+        var value = flag("edge-cidr-mask-size" + family);
+        return value.isEmpty() ? (family.isEmpty() ? 24 : 64) : Integer.parseInt(value);
     }
 
     private List<String> list(String name) {

@@ -13,47 +13,53 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * The {@code tunnels.yaml} configuration that FabEdge generates for one of its agents or for its connector.
+ * The {@code tunnels.yaml} configuration that FabEdge generates for one of its agents or for its
+ * connector.
+ *
  * @param name the name of the Node, or {@code connector} for the connector
  */
-record FabEdgeTunnels(String name, JsonNode said) {
+record FabEdgeTunnels(String name, JsonNode config) {
     static final String CONNECTOR = "connector";
-    private static final String OF_AGENT = "fabedge-agent-config-";
+    private static final String AGENT_CONFIG_PREFIX = "fabedge-agent-config-";
 
     /**
-     * Parses the tunnel configuration in a ConfigMap. Returns null if the ConfigMap is not a FabEdge tunnel configuration.
+     * Parses the tunnel configuration in a ConfigMap. Returns null if the ConfigMap is not a
+     * FabEdge tunnel configuration.
      */
-    static @Nullable FabEdgeTunnels in(JsonNode configMap) throws IOException {
+    static @Nullable FabEdgeTunnels fromConfigMap(JsonNode configMap) throws IOException {
         var map = ClusterClient.name(configMap);
         var text = configMap.path("data").path("tunnels.yaml");
-        if (!text.isTextual() || !(map.startsWith(OF_AGENT) || map.equals("connector-config"))) {
+        if (!text.isTextual()
+                || !(map.startsWith(AGENT_CONFIG_PREFIX) || map.equals("connector-config"))) {
             return null;
         }
         try {
             return new FabEdgeTunnels(
-                    map.startsWith(OF_AGENT) ? map.substring(OF_AGENT.length()) : CONNECTOR,
+                    map.startsWith(AGENT_CONFIG_PREFIX)
+                            ? map.substring(AGENT_CONFIG_PREFIX.length())
+                            : CONNECTOR,
                     ClusterClient.JSON.valueToTree(
                             new Load(LoadSettings.builder().build())
                                     .loadFromString(text.asText())));
         } catch (YamlEngineException | IllegalArgumentException damaged) {
             throw new IOException(
-                    ("failed to parse tunnels.yaml in ConfigMap %s: it is not in" + " FabEdge's format").formatted(map),
+                    ("failed to parse tunnels.yaml in ConfigMap %s: it is not in"
+                                    + " FabEdge's format")
+                            .formatted(map),
                     damaged);
         }
     }
 
-    /**
-     * Returns the names of the peers, in the form {@code cluster.node}.
-     */
+    /** Returns the names of the peers, in the form {@code cluster.node}. */
     SortedSet<String> peers() {
         var peers = new TreeSet<String>();
-        said.path("peers").forEach(peer -> peers.add(peer.path("name").asText()));
+        config.path("peers").forEach(peer -> peers.add(peer.path("name").asText()));
         return peers;
     }
 
     SortedSet<String> texts(String field) {
         var texts = new TreeSet<String>();
-        said.path(field).forEach(each -> texts.add(each.asText()));
+        config.path(field).forEach(each -> texts.add(each.asText()));
         return texts;
     }
 }

@@ -13,13 +13,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the network that Selvedge would set up in a cluster with the network that FabEdge runs there.
+ * Compares the network that Selvedge would set up in a cluster with the network that FabEdge runs
+ * there.
+ *
  * @param notes the differences that affect all nodes
  * @param values the Helm chart values that are equivalent to FabEdge's flags
  */
 public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, Object> values) {
     /**
-     * The configuration that Selvedge would give one edge, and its differences from FabEdge's configuration.
+     * The configuration that Selvedge would give one edge, and its differences from FabEdge's
+     * configuration.
+     *
      * @param servedBy the current manager of the edge, {@code fabedge} or {@code selvedge}
      */
     public record Edge(
@@ -30,9 +34,10 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
             List<String> differences) {}
 
     /**
-     * Compares an edge's pod CIDRs, public addresses and peers in the intent with its FabEdge configuration, which is null if FabEdge does not manage the edge.
+     * Compares an edge's pod CIDRs, public addresses and peers in the intent with its FabEdge
+     * configuration, which is null if FabEdge does not manage the edge.
      */
-    static Edge compare(Intent intent, Intent.NodeIntent node, @Nullable FabEdgeTunnels former) {
+    static Edge compare(Intent intent, Intent.NodeIntent node, @Nullable FabEdgeTunnels fabEdge) {
         var cluster = intent.fabric().cluster() + ".";
         var peers = new TreeSet<>(Set.of(cluster + FabEdgeTunnels.CONNECTOR));
         intent.communities().values().stream()
@@ -45,16 +50,17 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
         peers.remove(cluster + node.name());
         var cidrs = node.podCidrs().stream().map(Cidr::toString).toList();
         var differences = new ArrayList<String>();
-        if (former != null) {
-            if (!former.texts("subnets").equals(new TreeSet<>(cidrs))) {
+        if (fabEdge != null) {
+            if (!fabEdge.texts("subnets").equals(new TreeSet<>(cidrs))) {
                 differences.add(
-                        ("its pod CIDRs would change from %s to %s: annotate the" + " Node with fabedge.io/subnets=%s")
+                        ("its pod CIDRs would change from %s to %s: annotate the"
+                                        + " Node with fabedge.io/subnets=%s")
                                 .formatted(
-                                        former.texts("subnets"),
+                                        fabEdge.texts("subnets"),
                                         cidrs.isEmpty() ? "a prefix from the pod pool" : cidrs,
-                                        String.join(",", former.texts("subnets"))));
+                                        String.join(",", fabEdge.texts("subnets"))));
             }
-            for (var peer : former.peers()) {
+            for (var peer : fabEdge.peers()) {
                 if (!peers.contains(peer)) {
                     differences.add(
                             "it would lose its tunnel to %s: %s"
@@ -66,21 +72,23 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
                 }
             }
             peers.stream()
-                    .filter(peer -> !former.peers().contains(peer))
+                    .filter(peer -> !fabEdge.peers().contains(peer))
                     .forEach(peer ->
                             differences.add(
-                                    ("it would gain a tunnel to %s, which is not in its" + " FabEdge configuration")
+                                    ("it would gain a tunnel to %s, which is not in its"
+                                                    + " FabEdge configuration")
                                             .formatted(peer)));
             if (node.publicAddresses().isEmpty()
-                    && !former.texts("publicAddresses").equals(former.texts("nodeSubnets"))) {
+                    && !fabEdge.texts("publicAddresses").equals(fabEdge.texts("nodeSubnets"))) {
                 differences.add(
-                        ("peers would no longer connect to it at %s: annotate the" + " Node with fabedge.io/node-public-addresses")
-                                .formatted(former.texts("publicAddresses")));
+                        ("peers would no longer connect to it at %s: annotate the"
+                                        + " Node with fabedge.io/node-public-addresses")
+                                .formatted(fabEdge.texts("publicAddresses")));
             }
         }
         return new Edge(
                 node.name(),
-                former == null ? "selvedge" : "fabedge",
+                fabEdge == null ? "selvedge" : "fabedge",
                 cidrs,
                 List.copyOf(peers),
                 differences);

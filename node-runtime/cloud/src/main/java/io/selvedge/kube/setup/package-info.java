@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 
 /**
- * One-time cluster operations that CLI commands perform: {@link io.selvedge.kube.setup.FirstConnector} initializes the fabric, and {@link io.selvedge.kube.setup.FabEdgeCluster} migrates from FabEdge. A running node does not use this package.
+ * One-time cluster operations that CLI commands perform: {@link
+ * io.selvedge.kube.setup.FirstConnectorSetup} initializes the fabric, and {@link
+ * io.selvedge.kube.setup.FabEdgeMigration} migrates from FabEdge. A running node does not use this
+ * package.
  */
 @NullMarked
 package io.selvedge.kube.setup;

@@ -5,8 +5,8 @@ package io.selvedge.kube.status;
 import io.selvedge.intent.Declaration;
 import io.selvedge.intent.Declaration.OfEndpoints;
 import io.selvedge.intent.Declaration.OfService;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.Declared.Rejection;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
@@ -20,7 +20,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The desired state read from a Kubernetes cluster, together with the errors found in it. Services and EndpointSlices are excluded, because they change constantly and no status is written for them.
+ * The desired state read from a Kubernetes cluster, together with the errors found in it. Services
+ * and EndpointSlices are excluded, because they change constantly and no status is written for
+ * them.
+ *
  * @param declarations the objects that were parsed successfully
  * @param rejections the objects, or parts of objects, that failed to parse
  * @param intent the assembled intent; null while there is no valid intent
@@ -30,10 +33,11 @@ record ClusterIntent(
         Set<Rejection> rejections,
         List<ManifestError> errors,
         @Nullable Intent intent) {
-    private static final Pattern NAMED = Pattern.compile("\\b(node|Community) (\\S+)");
+    private static final Pattern OBJECT_REFERENCE = Pattern.compile("\\b(node|Community) (\\S+)");
 
     /**
-     * Identifies the message for a node that has not joined yet. This is not an error in the object, and the Ready condition already reports it.
+     * Identifies the message for a node that has not joined yet. This is not an error in the
+     * object, and the Ready condition already reports it.
      */
     private static final String NOT_JOINED = "has no registered keys yet";
 
@@ -43,20 +47,20 @@ record ClusterIntent(
         errors = List.copyOf(errors);
     }
 
-    static ClusterIntent of(Declared.Whole declared, IntentResult reading) {
+    static ClusterIntent of(DeclaredObjects.Snapshot declared, IntentResult result) {
         var declarations =
                 declared.declarations().stream()
                         .filter(each -> !(each instanceof OfService || each instanceof OfEndpoints))
                         .collect(Collectors.toUnmodifiableSet());
         var rejections = Set.copyOf(declared.rejections());
-        return switch (reading) {
+        return switch (result) {
             case IntentResult.Loaded(var intent, var errors, _) ->
                     new ClusterIntent(
                             declarations,
                             rejections,
                             errors,
                             new Intent(intent.fabric(), intent.nodes(), intent.communities()));
-            case IntentResult.Refused(var errors) ->
+            case IntentResult.Rejected(var errors) ->
                     new ClusterIntent(declarations, rejections, errors, null);
             case IntentResult.Unreadable _ ->
                     new ClusterIntent(declarations, rejections, List.of(), null);
@@ -64,35 +68,44 @@ record ClusterIntent(
     }
 
     /**
-     * Returns a copy that includes the rejection messages of the authority's entities. Each message is attributed to the first node or Community that it mentions.
+     * Returns a copy that includes the rejection messages of the authority's entities. Each message
+     * is attributed to the first node or Community that it mentions.
      */
-    ClusterIntent refused(Collection<String> sentences) {
+    ClusterIntent withRejections(Collection<String> messages) {
         var all = new ArrayList<>(errors);
-        sentences.stream()
-                .filter(sentence -> !sentence.contains(NOT_JOINED))
+        messages.stream()
+                .filter(message -> !message.contains(NOT_JOINED))
                 .map(ClusterIntent::error)
                 .forEach(all::add);
         return new ClusterIntent(declarations, rejections, all, intent);
     }
 
-    private static ManifestError error(String sentence) {
-        var named = NAMED.matcher(sentence);
-        var place =
-                !named.find()
+    private static ManifestError error(String message) {
+        var reference = OBJECT_REFERENCE.matcher(message);
+        var location =
+                !reference.find()
                         ? "the authority"
-                        : (named.group(1).equals("node") ? IntentKind.NODE : IntentKind.COMMUNITY)
+                        : (reference.group(1).equals("node")
+                                                ? IntentKind.NODE
+                                                : IntentKind.COMMUNITY)
                                         .plural()
                                 + "/"
-                                + named.group(2);
-        var parts = sentence.split("; ", 2);
+                                + reference.group(2);
+        var parts = message.split("; ", 2);
         return new ManifestError(
-                place, 0, 0, "", parts[0], parts.length > 1 ? parts[1] : "run 'selvedge status' for details");
+                location,
+                0,
+                0,
+                "",
+                parts[0],
+                parts.length > 1 ? parts[1] : "run 'selvedge status' for details");
     }
 
     /**
-     * Returns whether this intent was built from the current content of the object and not from an earlier version.
+     * Returns whether this intent was built from the current content of the object and not from an
+     * earlier version.
      */
-    boolean heeds(ObservedObject object) {
+    boolean reflects(ObservedObject object) {
         return declarations.containsAll(object.declared().declarations())
                 && rejections.containsAll(object.declared().rejections());
     }

@@ -2,26 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-/**
- * The types of status condition that Selvedge sets on Kubernetes objects.
- */
+/** The types of status condition that Selvedge sets on Kubernetes objects. */
 enum ConditionType {
-    /**
-     * Indicates whether the whole spec of the object is valid and in effect.
-     */
+    /** Indicates whether the whole spec of the object is valid and in effect. */
     ACCEPTED("Accepted"),
-    /**
-     * Indicates whether the tunnels that the object requires are healthy.
-     */
-    CARRIES("Ready");
+    /** Indicates whether the tunnels that the object requires are healthy. */
+    READY("Ready");
 
-    private final String title;
+    private final String typeName;
 
-    ConditionType(String title) {
-        this.title = title;
+    ConditionType(String typeName) {
+        this.typeName = typeName;
     }
 
-    String title() {
-        return title;
+    String typeName() {
+        return typeName;
     }
 }

@@ -3,9 +3,9 @@
 package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -20,7 +20,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Kubernetes object as observed on the API server, with the conditions that Selvedge last wrote to it.
+ * A Kubernetes object as observed on the API server, with the conditions that Selvedge last wrote
+ * to it.
+ *
  * @param generation the object's {@code metadata.generation}; 0 for kinds that have none
  * @param declared the object's content, parsed like a manifest
  */
@@ -29,26 +31,28 @@ record ObservedObject(
         String name,
         String uid,
         long generation,
-        Declared.Whole declared,
-        SortedMap<ConditionType, Stated> said) {
+        DeclaredObjects.Snapshot declared,
+        SortedMap<ConditionType, StoredCondition> conditions) {
     /**
-     * The prefix that distinguishes Selvedge's condition types on a Node from those of other components.
+     * The prefix that distinguishes Selvedge's condition types on a Node from those of other
+     * components.
      */
-    private static final String OURS = "Selvedge";
+    private static final String NODE_CONDITION_PREFIX = "Selvedge";
 
     /**
      * A condition as it is stored in an object's status.
+     *
      * @param generation the generation of the object to which the condition refers
      * @param since the time at which the condition last changed to True, False or Unknown
      */
-    record Stated(StatusCondition finding, long generation, Instant since) {}
+    record StoredCondition(StatusCondition value, long generation, Instant since) {}
 
     ObservedObject {
-        said = Collections.unmodifiableSortedMap(new TreeMap<>(said));
+        conditions = Collections.unmodifiableSortedMap(new TreeMap<>(conditions));
     }
 
     static ObservedObject of(
-            IntentKind kind, GenericKubernetesResource object, Declared.Whole declared) {
+            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
         var metadata = object.getMetadata();
         return new ObservedObject(
                 kind,
@@ -56,13 +60,13 @@ record ObservedObject(
                 Objects.requireNonNullElse(metadata.getUid(), ""),
                 Objects.requireNonNullElse(metadata.getGeneration(), 0L),
                 declared,
-                said(kind, fields(object.getAdditionalProperties().get("status"))));
+                conditions(kind, fields(object.getAdditionalProperties().get("status"))));
     }
 
     /**
      * Returns the name that error messages use for this object, such as {@code communities/line-1}.
      */
-    String place() {
+    String location() {
         return kind.plural() + "/" + name;
     }
 
@@ -70,73 +74,72 @@ record ObservedObject(
         return kind == IntentKind.NODE;
     }
 
-    ObservedObject saying(SortedMap<ConditionType, Stated> now) {
-        return new ObservedObject(kind, name, uid, generation, declared, now);
+    ObservedObject withConditions(SortedMap<ConditionType, StoredCondition> newConditions) {
+        return new ObservedObject(kind, name, uid, generation, declared, newConditions);
     }
 
-    /**
-     * Returns the status fields that Selvedge owns, in the format of the Kubernetes API.
-     */
+    /** Returns the status fields that Selvedge owns, in the format of the Kubernetes API. */
     Map<String, Object> status() {
         var status = new LinkedHashMap<String, Object>();
-        var conditions = new ArrayList<Map<String, Object>>();
-        said.forEach((respect, stated) -> conditions.add(condition(respect, stated)));
-        status.put("conditions", conditions);
-        if (isNode() || said.isEmpty()) {
+        var conditionList = new ArrayList<Map<String, Object>>();
+        conditions.forEach(
+                (conditionType, stored) -> conditionList.add(condition(conditionType, stored)));
+        status.put("conditions", conditionList);
+        if (isNode() || conditions.isEmpty()) {
             return status;
         }
         status.put(
                 "observedGeneration",
-                Collections.min(said.values().stream().map(Stated::generation).toList()));
-        var carries = said.get(ConditionType.CARRIES);
-        if (carries != null) {
-            status.put("ready", carries.finding().truth().toString());
-            var tunnels = carries.finding().tunnels();
+                Collections.min(
+                        conditions.values().stream().map(StoredCondition::generation).toList()));
+        var ready = conditions.get(ConditionType.READY);
+        if (ready != null) {
+            status.put("ready", ready.value().status().toString());
+            var tunnels = ready.value().tunnels();
             if (tunnels != null) {
                 status.put(
                         "tunnels",
-                        Map.of("planned", tunnels.planned(), "healthy", tunnels.carrying()));
+                        Map.of("planned", tunnels.planned(), "healthy", tunnels.healthy()));
             }
         }
         return status;
     }
 
-    private Map<String, Object> condition(ConditionType respect, Stated stated) {
+    private Map<String, Object> condition(ConditionType conditionType, StoredCondition stored) {
         var condition = new LinkedHashMap<String, Object>();
-        condition.put("type", type(kind, respect));
-        condition.put("status", stated.finding().truth().toString());
+        condition.put("type", type(kind, conditionType));
+        condition.put("status", stored.value().status().toString());
         if (!isNode()) {
-            condition.put("observedGeneration", stated.generation());
+            condition.put("observedGeneration", stored.generation());
         }
-        condition.put("lastTransitionTime", stated.since().toString());
-        condition.put("reason", stated.finding().reason());
-        condition.put("message", stated.finding().message());
+        condition.put("lastTransitionTime", stored.since().toString());
+        condition.put("reason", stored.value().reason());
+        condition.put("message", stored.value().message());
         return condition;
     }
 
-    /**
-     * Extracts Selvedge's conditions from the status of an object.
-     */
-    private static SortedMap<ConditionType, Stated> said(IntentKind kind, Map<?, ?> status) {
-        var said = new TreeMap<ConditionType, Stated>();
-        if (status.get("conditions") instanceof List<?> conditions) {
-            for (var each : conditions) {
+    /** Extracts Selvedge's conditions from the status of an object. */
+    private static SortedMap<ConditionType, StoredCondition> conditions(
+            IntentKind kind, Map<?, ?> status) {
+        var conditions = new TreeMap<ConditionType, StoredCondition>();
+        if (status.get("conditions") instanceof List<?> conditionList) {
+            for (var each : conditionList) {
                 var condition = fields(each);
-                for (var respect : ConditionType.values()) {
-                    if (type(kind, respect).equals(condition.get("type"))) {
-                        var tunnels = respect == ConditionType.CARRIES ? tunnels(status) : null;
-                        said.put(respect, stated(condition, tunnels));
+                for (var conditionType : ConditionType.values()) {
+                    if (type(kind, conditionType).equals(condition.get("type"))) {
+                        var tunnels = conditionType == ConditionType.READY ? tunnels(status) : null;
+                        conditions.put(conditionType, stored(condition, tunnels));
                     }
                 }
             }
         }
-        return said;
+        return conditions;
     }
 
-    private static Stated stated(Map<?, ?> condition, @Nullable TunnelCount tunnels) {
-        return new Stated(
+    private static StoredCondition stored(Map<?, ?> condition, @Nullable TunnelCount tunnels) {
+        return new StoredCondition(
                 new StatusCondition(
-                        Truth.of(text(condition, "status")),
+                        Status.of(text(condition, "status")),
                         text(condition, "reason"),
                         text(condition, "message"),
                         tunnels),
@@ -144,8 +147,10 @@ record ObservedObject(
                 time(text(condition, "lastTransitionTime")));
     }
 
-    private static String type(IntentKind kind, ConditionType respect) {
-        return kind == IntentKind.NODE ? OURS + respect.title() : respect.title();
+    private static String type(IntentKind kind, ConditionType conditionType) {
+        return kind == IntentKind.NODE
+                ? NODE_CONDITION_PREFIX + conditionType.typeName()
+                : conditionType.typeName();
     }
 
     private static @Nullable TunnelCount tunnels(Map<?, ?> status) {
@@ -171,7 +176,7 @@ record ObservedObject(
     private static Instant time(String text) {
         try {
             return Instant.parse(text);
-        } catch (DateTimeException notOurs) {
+        } catch (DateTimeException invalid) {
             return Instant.EPOCH;
         }
     }

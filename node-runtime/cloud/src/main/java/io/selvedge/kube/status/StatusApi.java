@@ -6,7 +6,7 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.kube.client.ClusterClient;
-import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.status.StatusCondition.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -14,15 +14,14 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Writes object status and Events to the Kubernetes API server. Uses server-side apply, so status fields owned by other managers are preserved.
+ * Writes object status and Events to the Kubernetes API server. Uses server-side apply, so status
+ * fields owned by other managers are preserved.
  */
 final class StatusApi implements AutoCloseable {
     private static final String MANAGER = "selvedge";
 
-    /**
-     * The namespace in which Kubernetes stores the Events of cluster-scoped objects.
-     */
-    private static final String NAMESPACE = "default";
+    /** The namespace in which Kubernetes stores the Events of cluster-scoped objects. */
+    private static final String EVENT_NAMESPACE = "default";
 
     private final ClusterClient client;
 
@@ -30,24 +29,23 @@ final class StatusApi implements AutoCloseable {
         client = new ClusterClient(access);
     }
 
-    /**
-     * Applies the object's conditions to its status subresource.
-     */
+    /** Applies the object's conditions to its status subresource. */
     void write(ObservedObject object) {
         var metadata = new ObjectMetaBuilder().withName(object.name()).build();
         client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
     }
 
     /**
-     * Records an Event for a condition. Repeating the same condition updates the timestamps of the existing Event.
+     * Records an Event for a condition. Repeating the same condition updates the timestamps of the
+     * existing Event.
      */
-    void tell(ObservedObject object, StatusCondition finding, Instant date) {
-        var identity = object.uid() + finding.reason() + finding.message();
+    void recordEvent(ObservedObject object, StatusCondition condition, Instant date) {
+        var identity = object.uid() + condition.reason() + condition.message();
         var time = date.toString();
         var event =
                 new EventBuilder()
                         .withNewMetadata()
-                        .withNamespace(NAMESPACE)
+                        .withNamespace(EVENT_NAMESPACE)
                         .withName(
                                 MANAGER
                                         + "."
@@ -56,18 +54,18 @@ final class StatusApi implements AutoCloseable {
                         .endMetadata()
                         .withNewInvolvedObject()
                         .withApiVersion(object.kind().apiVersion())
-                        .withKind(object.kind().title())
+                        .withKind(object.kind().kindName())
                         .withName(object.name())
                         .withUid(object.uid())
                         .endInvolvedObject()
-                        .withType(finding.truth() == Truth.TRUE ? "Normal" : "Warning")
-                        .withReason(finding.reason())
+                        .withType(condition.status() == Status.TRUE ? "Normal" : "Warning")
+                        .withReason(condition.reason())
                         .withMessage(
                                 "%s %s: %s"
                                         .formatted(
-                                                object.kind().title(),
+                                                object.kind().kindName(),
                                                 object.name(),
-                                                finding.message()))
+                                                condition.message()))
                         .withFirstTimestamp(time)
                         .withLastTimestamp(time)
                         .withCount(1)
@@ -75,7 +73,7 @@ final class StatusApi implements AutoCloseable {
                         .withComponent(MANAGER)
                         .endSource()
                         .build();
-        var events = client.fabric8().v1().events().inNamespace(NAMESPACE);
+        var events = client.fabric8().v1().events().inNamespace(EVENT_NAMESPACE);
         var _ = events.resource(event).patch(ClusterClient.applyAs(MANAGER));
     }
 

@@ -3,8 +3,8 @@
 package io.selvedge.kube.status;
 
 import io.selvedge.intent.ManifestError;
-import io.selvedge.kube.status.NodePollResult.Told;
-import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.status.NodePollResult.NodeReport;
+import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
@@ -24,30 +24,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the status conditions of Kubernetes objects from the intent and the nodes' health reports, without side effects.
- * <p>A node without a conclusive report has an unknown status. So do its tunnels, unless a peer reports them as down.
- * @param places the locations of all existing objects, such as {@code nodes/edge1}
- * @param asked the nodes' health reports; null if the nodes could not be polled
+ * Computes the status conditions of Kubernetes objects from the intent and the nodes' health
+ * reports, without side effects.
+ *
+ * <p>A node without a conclusive report has an unknown status. So do its tunnels, unless a peer
+ * reports them as down.
+ *
+ * @param locations the locations of all existing objects, such as {@code nodes/edge1}
+ * @param poll the nodes' health reports; null if the nodes could not be polled
  */
-record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable NodePollResult asked) {
-    private static final int NAMED = 5;
+record StatusCalculator(
+        ClusterIntent desired, Set<String> locations, @Nullable NodePollResult poll) {
+    private static final int MAX_LISTED_NAMES = 5;
 
     /**
-     * The maximum length of a message. It is below the limit for conditions, so that the message also fits in an Event.
+     * The maximum length of a message. It is below the limit for conditions, so that the message
+     * also fits in an Event.
      */
     private static final int LENGTH_MAX = 1_000;
 
     /**
-     * The single endpoint that represents all connectors in a Community, because each node has one tunnel to the connectors as a group.
+     * The single endpoint that represents all connectors in a Community, because each node has one
+     * tunnel to the connectors as a group.
      */
     private static final String CONNECTORS = "the connectors";
 
-    private static final StatusCondition NOBODY_ASKED =
-            new StatusCondition(Truth.UNKNOWN, "NotPolled", "the nodes cannot be polled at the moment");
+    private static final StatusCondition NOT_POLLED =
+            new StatusCondition(
+                    Status.UNKNOWN, "NotPolled", "the nodes cannot be polled at the moment");
 
-    /**
-     * Two endpoints that should be able to reach each other, ordered by name.
-     */
+    /** Two endpoints that should be able to reach each other, ordered by name. */
     private record Pair(String low, String high) implements Comparable<Pair> {
         static Pair of(String one, String other) {
             return one.compareTo(other) < 0 ? new Pair(one, other) : new Pair(other, one);
@@ -66,260 +72,277 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     }
 
     /**
-     * Returns the conditions of an object. Returns none if the intent does not reflect the object's current content yet, or if Selvedge writes no status for its kind.
+     * Returns the conditions of an object. Returns none if the intent does not reflect the object's
+     * current content yet, or if Selvedge writes no status for its kind.
      */
     SortedMap<ConditionType, StatusCondition> of(ObservedObject object) {
-        var findings = new TreeMap<ConditionType, StatusCondition>();
-        if (!wanted.heeds(object)) {
-            return findings;
+        var conditions = new TreeMap<ConditionType, StatusCondition>();
+        if (!desired.reflects(object)) {
+            return conditions;
         }
         switch (object.kind()) {
             case FABRIC -> {
-                findings.put(ConditionType.ACCEPTED, accepted(object, true));
-                findings.put(ConditionType.CARRIES, asked == null ? NOBODY_ASKED : fabric(asked));
+                conditions.put(ConditionType.ACCEPTED, accepted(object, true));
+                conditions.put(ConditionType.READY, poll == null ? NOT_POLLED : fabric(poll));
             }
             case COMMUNITY -> {
-                findings.put(ConditionType.ACCEPTED, accepted(object, false));
-                findings.put(ConditionType.CARRIES, community(object.name()));
+                conditions.put(ConditionType.ACCEPTED, accepted(object, false));
+                conditions.put(ConditionType.READY, community(object.name()));
             }
             case NODE -> {
                 // Other tools treat extra Node conditions as problems, so set this one only while
                 // there is an error.
                 var accepted = accepted(object, false);
-                if (accepted.truth() != Truth.TRUE) {
-                    findings.put(ConditionType.ACCEPTED, accepted);
+                if (accepted.status() != Status.TRUE) {
+                    conditions.put(ConditionType.ACCEPTED, accepted);
                 }
-                findings.put(
-                        ConditionType.CARRIES,
-                        asked == null ? NOBODY_ASKED : node(object.name(), asked));
+                conditions.put(
+                        ConditionType.READY, poll == null ? NOT_POLLED : node(object.name(), poll));
             }
-            case CLUSTER -> findings.put(ConditionType.ACCEPTED, accepted(object, false));
+            case CLUSTER -> conditions.put(ConditionType.ACCEPTED, accepted(object, false));
             case SERVICE, ENDPOINTS, SERVICE_CIDR, POOL, BLOCK -> {}
         }
-        return findings;
+        return conditions;
     }
 
     /**
      * Computes the Accepted condition of an object.
-     * @param all whether to also include errors that belong to no existing object
+     *
+     * @param includeUnowned whether to also include errors that belong to no existing object
      */
-    private StatusCondition accepted(ObservedObject object, boolean all) {
-        var wrong =
-                wanted.errors().stream()
+    private StatusCondition accepted(ObservedObject object, boolean includeUnowned) {
+        var errors =
+                desired.errors().stream()
                         .filter(error ->
-                                error.file().equals(object.place())
-                                        || (all && !places.contains(error.file())))
+                                error.file().equals(object.location())
+                                        || (includeUnowned && !locations.contains(error.file())))
                         .toList();
-        return wrong.isEmpty()
-                ? new StatusCondition(Truth.TRUE, "Accepted", "the spec is valid and in effect")
+        return errors.isEmpty()
+                ? new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect")
                 : new StatusCondition(
-                        Truth.FALSE,
+                        Status.FALSE,
                         "Rejected",
-                        shortened(
-                                wrong.stream()
-                                        .map(error -> says(error, object.place()))
+                        truncate(
+                                errors.stream()
+                                        .map(error -> message(error, object.location()))
                                         .collect(Collectors.joining("\n"))));
     }
 
-    private static String says(ManifestError error, String place) {
-        var sentence = error.toString();
-        return error.file().equals(place)
-                ? sentence.substring(place.length() + ": ".length())
-                : sentence;
+    private static String message(ManifestError error, String location) {
+        var text = error.toString();
+        return error.file().equals(location)
+                ? text.substring(location.length() + ": ".length())
+                : text;
     }
 
-    private static String shortened(String text) {
+    private static String truncate(String text) {
         return text.length() <= LENGTH_MAX ? text : text.substring(0, LENGTH_MAX - 3) + "...";
     }
 
-    private static StatusCondition fabric(NodePollResult asked) {
-        var missed = new TreeSet<String>();
-        asked.nodes().values().forEach(node -> missed.addAll(node.silent()));
-        var untold =
-                asked.nodes().entrySet().stream()
-                        .filter(node -> !node.getValue().tells())
+    private static StatusCondition fabric(NodePollResult poll) {
+        var unreachable = new TreeSet<String>();
+        poll.nodes().values().forEach(node -> unreachable.addAll(node.unreachable()));
+        var inconclusive =
+                poll.nodes().entrySet().stream()
+                        .filter(node -> !node.getValue().isConclusive())
                         .map(node -> node.getKey())
                         .toList();
-        return !missed.isEmpty()
+        return !unreachable.isEmpty()
                 ? new StatusCondition(
-                        Truth.FALSE,
+                        Status.FALSE,
                         "TunnelsDegraded",
                         "some nodes cannot reach %s; run 'selvedge doctor' for details"
-                                .formatted(some(missed)))
-                : untold.isEmpty() ? allCarry(null) : untold(untold, null);
+                                .formatted(abbreviate(unreachable)))
+                : inconclusive.isEmpty() ? allHealthy(null) : inconclusive(inconclusive, null);
     }
 
-    private static StatusCondition node(String name, NodePollResult asked) {
-        var told = asked.nodes().get(name);
-        if (told == null) {
+    private static StatusCondition node(String name, NodePollResult poll) {
+        var report = poll.nodes().get(name);
+        if (report == null) {
             return notJoined(List.of(name), null);
         }
         // An offline peer does not make the nodes that cannot reach it unhealthy.
-        var missed =
-                told.silent().stream().filter(peer -> answers(asked.nodes().get(peer))).toList();
-        if (!missed.isEmpty()) {
+        var unreachable =
+                report.unreachable().stream()
+                        .filter(peer -> responded(poll.nodes().get(peer)))
+                        .toList();
+        if (!unreachable.isEmpty()) {
             return new StatusCondition(
-                    Truth.FALSE,
+                    Status.FALSE,
                     "TunnelsDegraded",
                     "the node cannot reach %s; run 'selvedge why-not %s %s' for details"
-                            .formatted(some(missed), name, missed.getFirst()));
+                            .formatted(abbreviate(unreachable), name, unreachable.getFirst()));
         }
-        if (!told.tells()) {
-            return untold(List.of(name), null);
+        if (!report.isConclusive()) {
+            return inconclusive(List.of(name), null);
         }
-        return told.carrying() == 0 && !told.silent().isEmpty()
-                ? new StatusCondition(Truth.FALSE, "TunnelsDown", "the node cannot reach any peer")
-                : allCarry(null);
+        return report.healthy() == 0 && !report.unreachable().isEmpty()
+                ? new StatusCondition(Status.FALSE, "TunnelsDown", "the node cannot reach any peer")
+                : allHealthy(null);
     }
 
-    private static boolean answers(@Nullable Told node) {
-        return node != null && node.answers();
+    private static boolean responded(@Nullable NodeReport node) {
+        return node != null && node.responded();
     }
 
     private StatusCondition community(String name) {
-        var intent = wanted.intent();
+        var intent = desired.intent();
         var community = intent == null ? null : intent.communities().get(name);
-        if (asked == null) {
-            return NOBODY_ASKED;
+        if (poll == null) {
+            return NOT_POLLED;
         }
         return intent == null || community == null
-                ? new StatusCondition(Truth.FALSE, "NotAccepted", "the Community was not accepted and has no effect")
-                : community(community, intent, asked);
+                ? new StatusCondition(
+                        Status.FALSE,
+                        "NotAccepted",
+                        "the Community was not accepted and has no effect")
+                : community(community, intent, poll);
     }
 
     private static StatusCondition community(
-            CommunityIntent wanted, Intent intent, NodePollResult asked) {
+            CommunityIntent desired, Intent intent, NodePollResult poll) {
         var members = new TreeSet<String>();
-        wanted.members().forEach(each -> members.add(each.substring(each.indexOf('.') + 1)));
+        desired.members().forEach(each -> members.add(each.substring(each.indexOf('.') + 1)));
         var connectors = intent.fabric().connectors().keySet();
-        var ends = new TreeSet<String>();
-        members.forEach(each -> ends.add(connectors.contains(each) ? CONNECTORS : each));
-        if (ends.size() < 2) {
+        var endpoints = new TreeSet<String>();
+        members.forEach(each -> endpoints.add(connectors.contains(each) ? CONNECTORS : each));
+        if (endpoints.size() < 2) {
             return new StatusCondition(
-                    Truth.FALSE,
+                    Status.FALSE,
                     "NoTunnels",
                     "no tunnels are needed: the Community has fewer than two members",
                     new TunnelCount(0, 0));
         }
 
-        var missed = new TreeSet<Pair>();
-        asked.nodes()
-                .forEach((node, told) -> {
-                    var end = connectors.contains(node) ? CONNECTORS : node;
-                    for (var peer : ends.contains(end) ? told.silent() : Set.<String>of()) {
+        var unreachable = new TreeSet<Pair>();
+        poll.nodes()
+                .forEach((node, report) -> {
+                    var endpoint = connectors.contains(node) ? CONNECTORS : node;
+                    for (var peer :
+                            endpoints.contains(endpoint)
+                                    ? report.unreachable()
+                                    : Set.<String>of()) {
                         var other = connectors.contains(peer) ? CONNECTORS : peer;
-                        if (ends.contains(other) && !other.equals(end)) {
-                            missed.add(Pair.of(end, other));
+                        if (endpoints.contains(other) && !other.equals(endpoint)) {
+                            unreachable.add(Pair.of(endpoint, other));
                         }
                     }
                 });
-        missed.addAll(missedBehindConnector(ends, intent, asked));
-        var telling = new TreeSet<String>();
-        for (var end : ends) {
-            var told = asked.nodes().get(end);
-            if (end.equals(CONNECTORS) || (told != null && told.tells())) {
-                telling.add(end);
+        unreachable.addAll(unreachableViaConnector(endpoints, intent, poll));
+        var reporting = new TreeSet<String>();
+        for (var endpoint : endpoints) {
+            var report = poll.nodes().get(endpoint);
+            if (endpoint.equals(CONNECTORS) || (report != null && report.isConclusive())) {
+                reporting.add(endpoint);
             }
         }
-        long missedByTelling =
-                missed.stream()
+        long reportedDown =
+                unreachable.stream()
                         .filter(pair ->
-                                telling.contains(pair.low()) && telling.contains(pair.high()))
+                                reporting.contains(pair.low()) && reporting.contains(pair.high()))
                         .count();
         var tunnels =
                 new TunnelCount(
-                        pairs(ends.size()),
-                        pairs(telling.size()) - Math.toIntExact(missedByTelling));
+                        pairs(endpoints.size()),
+                        pairs(reporting.size()) - Math.toIntExact(reportedDown));
 
-        var strangers = new TreeSet<>(members);
-        strangers.removeAll(asked.nodes().keySet());
-        if (!strangers.isEmpty()) {
-            return notJoined(strangers, tunnels);
+        var missingMembers = new TreeSet<>(members);
+        missingMembers.removeAll(poll.nodes().keySet());
+        if (!missingMembers.isEmpty()) {
+            return notJoined(missingMembers, tunnels);
         }
-        if (!missed.isEmpty()) {
+        if (!unreachable.isEmpty()) {
             return new StatusCondition(
-                    Truth.FALSE,
+                    Status.FALSE,
                     "TunnelsDegraded",
                     "no connectivity between %s; run 'selvedge doctor' for details"
-                            .formatted(some(missed)),
+                            .formatted(abbreviate(unreachable)),
                     tunnels);
         }
-        var known = asked.communities().getOrDefault(wanted.name(), Set.of());
+        var known = poll.communities().getOrDefault(desired.name(), Set.of());
         if (!known.equals(members)) {
             return new StatusCondition(
-                    Truth.UNKNOWN,
+                    Status.UNKNOWN,
                     "NotPropagated",
                     "the Community has not been propagated to the nodes yet",
                     new TunnelCount(tunnels.planned(), 0));
         }
-        var untold = new TreeSet<>(ends);
-        untold.removeAll(telling);
-        return untold.isEmpty() ? allCarry(tunnels) : untold(untold, tunnels);
+        var inconclusive = new TreeSet<>(endpoints);
+        inconclusive.removeAll(reporting);
+        return inconclusive.isEmpty() ? allHealthy(tunnels) : inconclusive(inconclusive, tunnels);
     }
 
-    private static int pairs(int ends) {
-        return ends * (ends - 1) / 2;
+    private static int pairs(int endpoints) {
+        return endpoints * (endpoints - 1) / 2;
     }
 
-    private static StatusCondition allCarry(@Nullable TunnelCount tunnels) {
-        return new StatusCondition(Truth.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
+    private static StatusCondition allHealthy(@Nullable TunnelCount tunnels) {
+        return new StatusCondition(
+                Status.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
     }
 
     private static StatusCondition notJoined(
             Collection<String> nodes, @Nullable TunnelCount tunnels) {
         return new StatusCondition(
-                Truth.FALSE,
+                Status.FALSE,
                 "NotJoined",
-                "no host has joined as %s; run 'selvedge invite' to invite one".formatted(some(nodes)),
+                "no host has joined as %s; run 'selvedge invite' to invite one"
+                        .formatted(abbreviate(nodes)),
                 tunnels);
     }
 
-    private static StatusCondition untold(Collection<String> nodes, @Nullable TunnelCount tunnels) {
+    private static StatusCondition inconclusive(
+            Collection<String> nodes, @Nullable TunnelCount tunnels) {
         return new StatusCondition(
-                Truth.UNKNOWN,
+                Status.UNKNOWN,
                 "NodeUnresponsive",
-                ("no current health report from %s: the node is offline, overloaded" + " or disconnected, or has not received the latest change yet")
-                        .formatted(some(nodes)),
+                ("no current health report from %s: the node is offline, overloaded"
+                                + " or disconnected, or has not received the latest change yet")
+                        .formatted(abbreviate(nodes)),
                 tunnels);
     }
 
-    private static String some(Collection<?> names) {
+    private static String abbreviate(Collection<?> names) {
         var first =
                 names.stream()
-                        .limit(NAMED)
+                        .limit(MAX_LISTED_NAMES)
                         .map(Objects::toString)
                         .collect(Collectors.joining(", "));
-        return names.size() <= NAMED
+        return names.size() <= MAX_LISTED_NAMES
                 ? first
-                : first + " and %d more".formatted(names.size() - NAMED);
+                : first + " and %d more".formatted(names.size() - MAX_LISTED_NAMES);
     }
 
     /**
-     * Returns the pairs of cloud node and edge that cannot communicate because one of them cannot reach a connector. A member whose pods use another CNI has no tunnels to edges and reaches them through the connector.
+     * Returns the pairs of cloud node and edge that cannot communicate because one of them cannot
+     * reach a connector. A member whose pods use another CNI has no tunnels to edges and reaches
+     * them through the connector.
      */
-    private static List<Pair> missedBehindConnector(
-            Set<String> ends, Intent intent, NodePollResult asked) {
+    private static List<Pair> unreachableViaConnector(
+            Set<String> endpoints, Intent intent, NodePollResult poll) {
         var cloud = intent.fabric().cloud();
         if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
             return List.of();
         }
-        Predicate<String> isCut =
-                end ->
-                        Stream.ofNullable(asked.nodes().get(end))
-                                .anyMatch(told ->
+        Predicate<String> lostConnector =
+                endpoint ->
+                        Stream.ofNullable(poll.nodes().get(endpoint))
+                                .anyMatch(report ->
                                         !Collections.disjoint(
-                                                told.silent(),
+                                                report.unreachable(),
                                                 intent.fabric().connectors().keySet()));
         var members =
-                ends.stream().flatMap(end -> Stream.ofNullable(intent.nodes().get(end))).toList();
+                endpoints.stream()
+                        .flatMap(endpoint -> Stream.ofNullable(intent.nodes().get(endpoint)))
+                        .toList();
         return members.stream()
                 .filter(node -> !node.roles().contains(Role.EDGE))
                 .flatMap(node ->
                         members.stream()
                                 .filter(edge ->
                                         edge.roles().contains(Role.EDGE)
-                                                && (isCut.test(node.name())
-                                                        || isCut.test(edge.name())))
+                                                && (lostConnector.test(node.name())
+                                                        || lostConnector.test(edge.name())))
                                 .map(edge -> Pair.of(node.name(), edge.name())))
                 .toList();
     }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.status.ObservedObject.Stated;
-import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.status.ObservedObject.StoredCondition;
+import io.selvedge.kube.status.StatusCondition.Status;
 import java.util.List;
 
 /**
@@ -11,21 +11,22 @@ import java.util.List;
  */
 record StatusChange(ObservedObject before, ObservedObject next) {
     /**
-     * Returns the conditions for which an Event is recorded: those whose status changed, and every new rejection.
+     * Returns the conditions for which an Event is recorded: those whose status changed, and every
+     * new rejection.
      */
-    List<Stated> news() {
-        return next.said().entrySet().stream()
-                .filter(each -> isNews(each.getKey(), each.getValue()))
+    List<StoredCondition> events() {
+        return next.conditions().entrySet().stream()
+                .filter(each -> needsEvent(each.getKey(), each.getValue()))
                 .map(each -> each.getValue())
                 .toList();
     }
 
-    private boolean isNews(ConditionType respect, Stated now) {
-        var former = before.said().get(respect);
-        boolean refused = respect == ConditionType.ACCEPTED && now.finding().truth() == Truth.FALSE;
-        return former == null
-                ? refused
-                : former.finding().truth() != now.finding().truth()
-                        || (refused && !former.finding().equals(now.finding()));
+    private boolean needsEvent(ConditionType type, StoredCondition now) {
+        var previous = before.conditions().get(type);
+        boolean rejected = type == ConditionType.ACCEPTED && now.value().status() == Status.FALSE;
+        return previous == null
+                ? rejected
+                : previous.value().status() != now.value().status()
+                        || (rejected && !previous.value().equals(now.value()));
     }
 }

@@ -6,41 +6,40 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The value of one Kubernetes status condition.
+ *
  * @param reason a machine-readable reason in one word
- * @param message a human-readable explanation; must not contain values that change constantly, because every change causes a write
+ * @param message a human-readable explanation; must not contain values that change constantly,
+ *     because every change causes a write
  * @param tunnels the tunnel counts; null for objects that have none
  */
-record StatusCondition(Truth truth, String reason, String message, @Nullable TunnelCount tunnels) {
-    StatusCondition(Truth truth, String reason, String message) {
-        this(truth, reason, message, null);
+record StatusCondition(
+        Status status, String reason, String message, @Nullable TunnelCount tunnels) {
+    StatusCondition(Status status, String reason, String message) {
+        this(status, reason, message, null);
     }
 
-    /**
-     * The status of a condition, spelled as in the Kubernetes API.
-     */
-    enum Truth {
+    /** The status of a condition, spelled as in the Kubernetes API. */
+    enum Status {
         TRUE("True"),
         FALSE("False"),
         UNKNOWN("Unknown");
 
-        private final String word;
+        private final String text;
 
-        Truth(String word) {
-            this.word = word;
+        Status(String text) {
+            this.text = text;
         }
 
         @Override
         public String toString() {
-            return word;
+            return text;
         }
 
-        static Truth of(String word) {
-            return word.equals("True") ? TRUE : word.equals("False") ? FALSE : UNKNOWN;
+        static Status of(String text) {
+            return text.equals("True") ? TRUE : text.equals("False") ? FALSE : UNKNOWN;
         }
     }
 
-    /**
-     * The number of tunnels that should exist, and the number that are currently healthy.
-     */
-    record TunnelCount(int planned, int carrying) {}
+    /** The number of tunnels that should exist, and the number that are currently healthy. */
+    record TunnelCount(int planned, int healthy) {}
 }

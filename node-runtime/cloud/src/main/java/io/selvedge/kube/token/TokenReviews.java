@@ -11,7 +11,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundToken;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.intent.manifest.NodeManifest;
-import io.selvedge.join.JoinRefused;
+import io.selvedge.join.JoinRejectedException;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.kube.client.ClusterClient;
 import java.io.IOException;
@@ -30,21 +30,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the tokens of joining nodes with the Kubernetes TokenReview API. Requests are sent one at a time, because unauthenticated clients can trigger them. Thread-safe.
+ * Validates the tokens of joining nodes with the Kubernetes TokenReview API. Requests are sent one
+ * at a time, because unauthenticated clients can trigger them. Thread-safe.
  */
 public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String EXTRA = "authentication.kubernetes.io/";
+    private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
 
-    /**
-     * The maximum time that a request waits for earlier requests to finish.
-     */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /** The maximum time that a request waits for earlier requests to finish. */
+    private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(30);
 
     private final TokenSettings settings;
     private final String audience;
-    private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore permit = new Semaphore(1, true);
     private volatile @Nullable ClusterClient client;
 
     public TokenReviews(TokenSettings settings, String fabric) {
@@ -61,82 +60,92 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
                         .withAudiences(audience)
                         .endSpec()
                         .build();
-        var said = inTurn(api -> api.tokenReviews().create(review)).getStatus();
+        var status = callExclusively(api -> api.tokenReviews().create(review)).getStatus();
         // An authenticator that does not support audiences accepts the token but returns no
         // audience.
-        if (!Objects.equals(said.getAuthenticated(), true)
-                || !said.getAudiences().contains(audience)) {
-            throw new JoinRefused(
-                    ("Kubernetes rejected the token (%s): use an unexpired token of" + " this cluster with the audience %s")
+        if (!Objects.equals(status.getAuthenticated(), true)
+                || !status.getAudiences().contains(audience)) {
+            throw new JoinRejectedException(
+                    ("Kubernetes rejected the token (%s): use an unexpired token of"
+                                    + " this cluster with the audience %s")
                             .formatted(
                                     Objects.requireNonNullElse(
-                                            said.getError(), "no reason given"),
+                                            status.getError(), "no reason given"),
                                     audience));
         }
-        var user = said.getUser().getUsername();
+        var user = status.getUser().getUsername();
         if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
-            throw new JoinRefused(
+            throw new JoinRejectedException(
                     "the token belongs to %s: use a token of the service account %s"
                             .formatted(user, settings.serviceAccount()));
         }
         return new BoundToken(
-                extra(said, "credential-id"),
-                issued(token),
-                extra(said, "node-name"),
-                extra(said, "node-uid"));
+                extra(status, "credential-id"),
+                issuedAt(token),
+                extra(status, "node-name"),
+                extra(status, "node-uid"));
     }
 
     @Override
     public @Nullable String uidOf(String node) throws IOException {
         var found =
-                inTurn(api -> Optional.ofNullable(api.nodes().withName(node).get())).orElse(null);
+                callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get()))
+                        .orElse(null);
         if (found != null
                 && Stream.of(NodeManifest.EDGE, NodeManifest.CLOUD_AGENT)
                         .noneMatch(found.getMetadata().getLabels()::containsKey)) {
-            throw new JoinRefused(
-                    ("%s cannot join with a token because it is neither an edge nor" + " a cloud agent: label it %s or %s, or run 'selvedge invite" + " %1$s'")
+            throw new JoinRejectedException(
+                    ("%s cannot join with a token because it is neither an edge nor"
+                                    + " a cloud agent: label it %s or %s, or run 'selvedge invite"
+                                    + " %1$s'")
                             .formatted(node, NodeManifest.EDGE, NodeManifest.CLOUD_AGENT));
         }
         return found == null ? null : found.getMetadata().getUid();
     }
 
     /**
-     * Reads the issue time from a token that has already been authenticated. The TokenReview response does not include it.
+     * Reads the issue time from a token that has already been authenticated. The TokenReview
+     * response does not include it.
      */
-    private static Instant issued(String token) throws IOException {
+    private static Instant issuedAt(String token) throws IOException {
         var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
         return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
     }
 
-    private static String extra(TokenReviewStatus said, String name) throws JoinRefused {
-        var values = said.getUser().getExtra().getOrDefault(EXTRA + name, List.of());
+    private static String extra(TokenReviewStatus status, String name)
+            throws JoinRejectedException {
+        var values = status.getUser().getExtra().getOrDefault(EXTRA_PREFIX + name, List.of());
         if (values.size() != 1) {
-            throw new JoinRefused(
-                    ("the token has no %s: use a token that is bound to the Node or" + " to a pod on it (requires Kubernetes 1.30 or later)")
+            throw new JoinRejectedException(
+                    ("the token has no %s: use a token that is bound to the Node or"
+                                    + " to a pod on it (requires Kubernetes 1.30 or later)")
                             .formatted(name));
         }
         return values.getFirst();
     }
 
-    private <T> T inTurn(Function<KubernetesClient, T> question) throws IOException {
+    private <T> T callExclusively(Function<KubernetesClient, T> request) throws IOException {
         try {
-            if (!turn.tryAcquire(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException("timed out waiting for Kubernetes to review the token: retry later");
+            if (!permit.tryAcquire(QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new IOException(
+                        "timed out waiting for Kubernetes to review the token: retry later");
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new IOException("the cloud node is shutting down: retry later", closed);
+            throw new IOException("the cloud node is shutting down: retry later", interrupted);
         }
         try {
-            return question.apply(client());
+            return request.apply(client());
         } catch (KubernetesClientException failed) {
             close(); // The client's own token or the CA may have been rotated.
-            LOG.warn("failed to review a token: {}", ApiAccess.why(failed));
+            LOG.warn("failed to review a token: {}", ApiAccess.describe(failed));
             throw new IOException(
-                    "failed to verify the token with Kubernetes (see the cloud" + " node's log): retry, or join with an invitation from 'selvedge" + " invite'",
+                    "failed to verify the token with Kubernetes (see the cloud"
+                            + " node's log): retry, or join with an invitation from 'selvedge"
+                            + " invite'",
                     failed);
         } finally {
-            turn.release();
+            permit.release();
         }
     }
 
@@ -149,9 +158,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
         return open.fabric8();
     }
 
-    /**
-     * Closes the client. The next review opens a new connection.
-     */
+    /** Closes the client. The next review opens a new connection. */
     @Override
     public void close() {
         var open = client;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityFolders.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
 import io.selvedge.node.settings.NodeSettings;
@@ -17,14 +17,12 @@ import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the defaults and error messages of the settings that only cloud nodes read.
- */
+/** Tests the defaults and error messages of the settings that only cloud nodes read. */
 class AuthoritySettingsTest {
-    private static final String LEAST =
+    private static final String MINIMAL_CONFIG =
             "selvedge.node { name = cloud1, data-dir = /d, enrolment = /e }\n";
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
     void referenceConfHasTheseDefaults() throws IOException {
@@ -37,19 +35,19 @@ class AuthoritySettingsTest {
     }
 
     @Test
-    void thePublishingNodeHasThreeFolders() throws IOException {
+    void readsManifestRegistrationAndStateDirectories() throws IOException {
         var settings = load("selvedge.node.intent { folder = /f, registrations = /r, state = /s }");
-        assertThat(settings.folders())
-                .isEqualTo(new AuthorityFolders(Path.of("/f"), Path.of("/r"), Path.of("/s")));
+        assertThat(settings.directories())
+                .isEqualTo(new AuthorityDirectories(Path.of("/f"), Path.of("/r"), Path.of("/s")));
         assertThat(settings.key()).isEqualTo(Path.of("/s/authority.key"));
     }
 
     @Test
-    void aClusterTakesThePlaceOfTheManifests() throws IOException {
+    void readsKubernetesSourceInsteadOfManifestDirectory() throws IOException {
         var rest = "registrations = /r, state = /s }\n";
-        assertThat(load("selvedge.node.intent { kubernetes = /k, " + rest).folders())
+        assertThat(load("selvedge.node.intent { kubernetes = /k, " + rest).directories())
                 .isEqualTo(
-                        new AuthorityFolders(
+                        new AuthorityDirectories(
                                 Path.of("/s"),
                                 Path.of("/r"),
                                 Path.of("/s"),
@@ -57,11 +55,12 @@ class AuthoritySettingsTest {
                                         new ApiAccess(Path.of("/k")),
                                         EnumSet.allOf(IntentKind.class),
                                         0.1)));
-        var less = "selvedge.node.authority.services = off\n";
+        var withoutServices = "selvedge.node.authority.services = off\n";
         var inPod =
-                load(less + "selvedge.node.intent { kubernetes = in-cluster, " + rest).folders();
+                load(withoutServices + "selvedge.node.intent { kubernetes = in-cluster, " + rest)
+                        .directories();
         assertThat(inPod)
-                .extracting(AuthorityFolders::cluster)
+                .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
                         new ClusterSource(new ApiAccess(null), IntentKind.withoutServices(), 0.1));
         assertThatThrownBy(
@@ -75,7 +74,7 @@ class AuthoritySettingsTest {
     }
 
     @Test
-    void oneSettingMovesTheJournalToAServer() throws IOException {
+    void readsPostgresJournalUrl() throws IOException {
         var settings =
                 load(
                         """
@@ -89,7 +88,7 @@ class AuthoritySettingsTest {
     }
 
     @Test
-    void whatIsWrongIsNamed() {
+    void errorIdentifiesInvalidSetting() {
         assertThatThrownBy(() -> load("selvedge.node.authority.journal = oracle"))
                 .hasMessageContaining("selvedge.node.authority.journal is 'oracle'");
         assertThatThrownBy(() -> load("selvedge.node.intent { folder = /f }"))
@@ -98,7 +97,7 @@ class AuthoritySettingsTest {
     }
 
     private AuthoritySettings load(String text) throws IOException {
-        var file = Files.writeString(folder.resolve("node.conf"), LEAST + text);
+        var file = Files.writeString(directory.resolve("node.conf"), MINIMAL_CONFIG + text);
         return AuthoritySettings.of(NodeSettings.load(file));
     }
 }

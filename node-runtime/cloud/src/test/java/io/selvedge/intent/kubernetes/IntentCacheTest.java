@@ -5,7 +5,7 @@ package io.selvedge.intent.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.time.Duration;
@@ -22,18 +22,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how the desired state follows lists and watch events from the API server, including mass deletions and restores from a backup.
+ * Tests how the desired state follows lists and watch events from the API server, including mass
+ * deletions and restores from a backup.
  */
 class IntentCacheTest {
     private static final Pattern CONFIRMATION = Pattern.compile("confirm-removal=([0-9a-f]{8})");
 
     private Instant now = Instant.parse("2026-12-20T12:00:00Z");
-    private IntentCache known = knowing(0);
+    private IntentCache cache = restartedCache(0);
 
-    /**
-     * Creates a cache that restarts from the given resource version and the given objects.
-     */
-    private static IntentCache knowing(long version, CachedObject... before) {
+    /** Creates a cache that restarts from the given resource version and the given objects. */
+    private static IntentCache restartedCache(long version, CachedObject... before) {
         return new IntentCache(
                 EnumSet.allOf(IntentKind.class),
                 Stream.of(before).flatMap(each -> each.declared().declarations().stream()).toList(),
@@ -42,41 +41,41 @@ class IntentCacheTest {
     }
 
     @Test
-    void nothingIsWantedBeforeAllWasListed() {
-        known.take(IntentKind.NODE, list(5, nodes(1, 2)), now);
-        known.take(IntentKind.FABRIC, list(5), now);
+    void hasNoDesiredStateUntilAllKindsAreListed() {
+        cache.apply(IntentKind.NODE, list(5, nodes(1, 2)), now);
+        cache.apply(IntentKind.FABRIC, list(5), now);
 
-        assertThat(known.declared()).isInstanceOf(Declared.Unreadable.class);
+        assertThat(cache.declared()).isInstanceOf(DeclaredObjects.Unreadable.class);
     }
 
     @Test
-    void newsCountAsTheyCome() {
-        begin(10, 3);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
-        known.take(IntentKind.NODE, new WatchUpdate.AsOf(20), now);
-        pass(Duration.ofSeconds(1));
+    void appliesWatchEventsAsTheyArrive() {
+        listCluster(10, 3);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Bookmark(20), now);
+        advance(Duration.ofSeconds(1));
 
-        assertThat(wanted()).containsExactly("node2", "node3", "node4");
+        assertThat(desiredNodes()).containsExactly("node2", "node3", "node4");
         assertThat(errors()).isEmpty();
-        assertThat(known.version(IntentKind.NODE)).isEqualTo(20);
+        assertThat(cache.version(IntentKind.NODE)).isEqualTo(20);
     }
 
     @Test
-    void whatWasMissedIsInTheNextList() {
-        begin(10, 20);
-        known.take(IntentKind.NODE, list(90, nodes(2, 20)), now);
+    void appliesMissedDeletionFromNextList() {
+        listCluster(10, 20);
+        cache.apply(IntentKind.NODE, list(90, nodes(2, 20)), now);
 
-        assertThat(wanted()).hasSize(19).doesNotContain("node1");
+        assertThat(desiredNodes()).hasSize(19).doesNotContain("node1");
         assertThat(errors()).isEmpty();
     }
 
     @Test
-    void manyThatAreGoneAtOnceStayUntilSomebodyConfirms() {
-        begin(10, 20);
-        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
+    void defersMassDeletionUntilConfirmed() {
+        listCluster(10, 20);
+        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
 
-        assertThat(stays()).containsExactly("node1", "node2", "node3");
+        assertThat(frozenNodes()).containsExactly("node1", "node2", "node3");
         assertThat(errors())
                 .singleElement()
                 .asString()
@@ -84,234 +83,236 @@ class IntentCacheTest {
                         "nodes: 3 of 20 are gone at once, and stay as they were: node1, node2,");
 
         confirm(errors().getFirst(), 91);
-        assertThat(stays()).isEmpty();
-        assertThat(wanted()).hasSize(17);
+        assertThat(frozenNodes()).isEmpty();
+        assertThat(desiredNodes()).hasSize(17);
     }
 
     @Test
-    void anOldConfirmationIsNoneForOthers() {
-        begin(10, 20);
-        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
+    void ignoresConfirmationOfEarlierDeletion() {
+        listCluster(10, 20);
+        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
         var old = errors().getFirst();
-        known.take(IntentKind.NODE, list(95, nodes(7, 20)), now.plusSeconds(5));
+        cache.apply(IntentKind.NODE, list(95, nodes(7, 20)), now.plusSeconds(5));
         confirm(old, 96);
 
-        assertThat(stays()).hasSize(6);
+        assertThat(frozenNodes()).hasSize(6);
     }
 
     @Test
-    void manyThatAreDeletedOneAfterTheOtherStayToo() {
-        begin(10, 20);
+    void defersBurstOfIndividualDeletions() {
+        listCluster(10, 20);
         for (int i = 1; i <= 5; i++) {
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
-            pass(Duration.ofMillis(900));
-            assertThat(wanted()).hasSize(20);
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            advance(Duration.ofMillis(900));
+            assertThat(desiredNodes()).hasSize(20);
         }
-        pass(Duration.ofMillis(100));
-        assertThat(stays()).containsExactly("node1", "node2", "node3", "node4", "node5");
+        advance(Duration.ofMillis(100));
+        assertThat(frozenNodes()).containsExactly("node1", "node2", "node3", "node4", "node5");
     }
 
     @Test
-    void oneByOneTheyAreManyToo() {
-        begin(10, 20);
+    void defersSlowDeletionsThatExceedTheLimit() {
+        listCluster(10, 20);
         for (int i = 1; i <= 5; i++) {
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
-            pass(Duration.ofSeconds(2));
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            advance(Duration.ofSeconds(2));
         }
-        assertThat(stays()).containsExactly("node3", "node4", "node5");
+        assertThat(frozenNodes()).containsExactly("node3", "node4", "node5");
 
-        pass(Duration.ofMinutes(2));
-        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
-        pass(Duration.ofSeconds(1));
-        assertThat(stays()).hasSize(3);
-        assertThat(wanted()).doesNotContain("node6");
+        advance(Duration.ofMinutes(2));
+        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
+        advance(Duration.ofSeconds(1));
+        assertThat(frozenNodes()).hasSize(3);
+        assertThat(desiredNodes()).doesNotContain("node6");
     }
 
     @Test
-    void whoIsDeletedGoesThoughOthersComeAndGoAllTheTime() {
-        begin(10, 20);
-        known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
+    void appliesDeletionDespiteConstantChurn() {
+        listCluster(10, 20);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
         for (int i = 12; i < 36; i += 2) {
-            known.take(IntentKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
-            pass(Duration.ofMillis(900));
+            cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
+            advance(Duration.ofMillis(900));
         }
-        assertThat(wanted()).doesNotContain("node1");
+        assertThat(desiredNodes()).doesNotContain("node1");
         assertThat(errors()).isEmpty();
     }
 
     @Test
-    void whoComesBackIsInDoubtNoMore() {
-        begin(10, 20);
-        known.take(IntentKind.NODE, list(90, nodes(4, 20)), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
+    void cancelsDeferredDeletionWhenNodeReappears() {
+        listCluster(10, 20);
+        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
 
-        assertThat(stays()).containsExactly("node2", "node3");
-        assertThat(wanted()).contains("node1");
+        assertThat(frozenNodes()).containsExactly("node2", "node3");
+        assertThat(desiredNodes()).contains("node1");
     }
 
     @Test
-    void anEmptyListEndsNothing() {
-        begin(10, 1);
-        known.take(IntentKind.NODE, list(90), now);
+    void emptyListDeletesNothing() {
+        listCluster(10, 1);
+        cache.apply(IntentKind.NODE, list(90), now);
 
-        assertThat(stays()).containsExactly("node1");
+        assertThat(frozenNodes()).containsExactly("node1");
     }
 
     @Test
-    void aServerThatForgotChangesNothing() {
-        begin(100, 3);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+    void keepsDesiredStateWhenServerIsRestoredFromBackup() {
+        listCluster(100, 3);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
 
         var backup = List.of(node(1, 100), node(2, 100), node(3, 100));
-        known.take(IntentKind.NODE, new WatchUpdate.Complete(120, backup), now);
-        assertThat(stays()).containsExactly("node2", "node4");
+        cache.apply(IntentKind.NODE, new WatchUpdate.Complete(120, backup), now);
+        assertThat(frozenNodes()).containsExactly("node2", "node4");
         assertThat(errors())
                 .singleElement()
                 .asString()
                 .startsWith("nodes: the API server knows less than before");
 
         // The kubelet updates its Node, which raises the resource version.
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Complete(125, backup), now);
-        assertThat(stays()).containsExactly("node2", "node4");
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Complete(125, backup), now);
+        assertThat(frozenNodes()).containsExactly("node2", "node4");
 
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
-        assertThat(stays()).isEmpty();
-        assertThat(wanted()).containsExactly("node1", "node2", "node3", "node4");
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
+        assertThat(frozenNodes()).isEmpty();
+        assertThat(desiredNodes()).containsExactly("node1", "node2", "node3", "node4");
     }
 
     /**
-     * The restored server's resource versions have already passed the cached version, or the administrator raised them during the restore.
+     * The restored server's resource versions have already passed the cached version, or the
+     * administrator raised them during the restore.
      */
     @Test
-    void aServerThatForgotIsKnownByWhatItHas() {
+    void detectsRestoreByContentWhenVersionIsHigher() {
         for (long version : List.of(155L, 1_000_000_100L)) {
-            known = knowing(0);
-            begin(100, 20);
-            known.take(IntentKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
+            cache = restartedCache(0);
+            listCluster(100, 20);
+            cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
             if (version < 1000) {
-                known.take(IntentKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
+                cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
             }
 
-            known.take(IntentKind.NODE, list(version, nodes(1, 20)), now);
-            assertThat(stays()).contains("node21");
+            cache.apply(IntentKind.NODE, list(version, nodes(1, 20)), now);
+            assertThat(frozenNodes()).contains("node21");
         }
     }
 
     @Test
-    void whoWasDeletedDoesNotComeBackWithABackup() {
+    void doesNotResurrectDeletedNodesAfterRestore() {
         for (long version : List.of(12L, 140L, 1_000_000_100L)) {
-            known = knowing(0);
-            begin(10, 20);
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
-            pass(Duration.ofSeconds(1));
-            assertThat(wanted()).hasSize(18);
+            cache = restartedCache(0);
+            listCluster(10, 20);
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
+            advance(Duration.ofSeconds(1));
+            assertThat(desiredNodes()).hasSize(18);
 
-            known.take(IntentKind.NODE, list(version, nodes(1, 20)), now);
-            known.take(IntentKind.NODE, list(version + 1, nodes(1, 20)), now);
-            assertThat(stays()).containsExactly("node1", "node2");
-            assertThat(wanted()).hasSize(18);
+            cache.apply(IntentKind.NODE, list(version, nodes(1, 20)), now);
+            cache.apply(IntentKind.NODE, list(version + 1, nodes(1, 20)), now);
+            assertThat(frozenNodes()).containsExactly("node1", "node2");
+            assertThat(desiredNodes()).hasSize(18);
             var error = errors().getFirst();
             assertThat(error).startsWith("nodes: the API server has what it had not before");
 
-            known.take(IntentKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
-            assertThat(stays()).containsExactly("node2");
+            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
+            assertThat(frozenNodes()).containsExactly("node2");
             confirm(errors().getFirst(), version + 3);
-            assertThat(wanted()).hasSize(19).contains("node2");
+            assertThat(desiredNodes()).hasSize(19).contains("node2");
         }
     }
 
     @Test
-    void whatCountedBeforeARestartIsMissedToo() {
-        known = knowing(0, nodes(1, 20));
-        begin(10, 15);
+    void defersMassDeletionDetectedAfterRestart() {
+        cache = restartedCache(0, nodes(1, 20));
+        listCluster(10, 15);
 
-        assertThat(stays()).containsExactly("node16", "node17", "node18", "node19", "node20");
+        assertThat(frozenNodes()).containsExactly("node16", "node17", "node18", "node19", "node20");
     }
 
     @Test
-    void anOldConfirmationIsNoneAfterARestart() {
-        known = knowing(0, nodes(1, 20));
-        begin(10, 15);
+    void ignoresOldConfirmationAfterRestart() {
+        cache = restartedCache(0, nodes(1, 20));
+        listCluster(10, 15);
         var old = errors().getFirst();
-        known = knowing(0, nodes(1, 20));
-        begin(90, 15);
+        cache = restartedCache(0, nodes(1, 20));
+        listCluster(90, 15);
         confirm(old, 91);
 
-        assertThat(stays()).hasSize(5);
+        assertThat(frozenNodes()).hasSize(5);
     }
 
     @Test
-    void aServerThatForgotWhileNobodyFollowedItChangesNothing() {
+    void keepsDesiredStateWhenServerWasRestoredDuringDowntime() {
         var before = new ArrayList<>(List.of(nodes(1, 20)));
         before.set(1, node(2, 1, "10.244.99.0/24"));
         before.add(fabric(1, ""));
-        known = knowing(100, before.toArray(CachedObject[]::new));
-        known.take(IntentKind.FABRIC, list(50, fabric(1, "")), now);
-        known.take(IntentKind.NODE, list(50, nodes(2, 21)), now);
+        cache = restartedCache(100, before.toArray(CachedObject[]::new));
+        cache.apply(IntentKind.FABRIC, list(50, fabric(1, "")), now);
+        cache.apply(IntentKind.NODE, list(50, nodes(2, 21)), now);
         listOthers(50);
 
-        assertThat(stays()).containsExactly("node1", "node2", "node21");
-        assertThat(known.isCertain()).isFalse();
+        assertThat(frozenNodes()).containsExactly("node1", "node2", "node21");
+        assertThat(cache.isFullyAccepted()).isFalse();
     }
 
     /**
-     * Deleting a namespace deletes many Services at once, so that needs no confirmation. An empty list is still ignored.
+     * Deleting a namespace deletes many Services at once, so that needs no confirmation. An empty
+     * list is still ignored.
      */
     @Test
-    void servicesGoTogetherAndAtOnceButNotAll() {
-        begin(10, 1);
-        known.take(IntentKind.SERVICE, list(11, services(1, 20)), now);
+    void deletesManyServicesImmediatelyButIgnoresEmptyList() {
+        listCluster(10, 1);
+        cache.apply(IntentKind.SERVICE, list(11, services(1, 20)), now);
         for (int i = 1; i <= 9; i++) {
-            known.take(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till" + i, 11 + i), now);
+            cache.apply(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till" + i, 11 + i), now);
         }
         assertThat(whole().declarations()).hasSize(2 + 11);
 
-        known.take(IntentKind.SERVICE, list(90, services(18, 20)), now);
+        cache.apply(IntentKind.SERVICE, list(90, services(18, 20)), now);
         assertThat(whole().declarations()).hasSize(2 + 3);
         assertThat(errors()).isEmpty();
 
-        known.take(IntentKind.SERVICE, list(91), now);
+        cache.apply(IntentKind.SERVICE, list(91), now);
         assertThat(whole().declarations()).hasSize(2 + 3);
         assertThat(errors()).isEmpty();
     }
 
     @Test
-    void servicesThatAServerForgotStayUnderOneNumberWhileOthersComeAndGo() {
-        known.take(IntentKind.SERVICE, list(90, services(1, 20)), now);
-        begin(100, 3);
-        known.take(IntentKind.SERVICE, new WatchUpdate.AsOf(150), now);
-        known.take(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+    void keepsConfirmationCodeWhileServicesChangeAfterRestore() {
+        cache.apply(IntentKind.SERVICE, list(90, services(1, 20)), now);
+        listCluster(100, 3);
+        cache.apply(IntentKind.SERVICE, new WatchUpdate.Bookmark(150), now);
+        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
 
-        known.take(IntentKind.NODE, list(120, nodes(1, 3)), now);
-        known.take(IntentKind.SERVICE, list(120, services(3, 22)), now);
+        cache.apply(IntentKind.NODE, list(120, nodes(1, 3)), now);
+        cache.apply(IntentKind.SERVICE, list(120, services(3, 22)), now);
         assertThat(errors())
                 .anyMatch(error -> error.contains("stay as they were: shop/till1, shop/till2;"))
                 .anyMatch(error -> error.contains("do not count: shop/till21, shop/till22;"));
 
         var before = errors().getFirst();
-        known.take(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
+        cache.apply(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
         confirm(before, 122);
         assertThat(errors()).isEmpty();
         assertThat(whole().declarations()).hasSize(1 + 3 + 19);
     }
 
     @Test
-    void whatMayNotBeListedStaysAsItWas() {
-        begin(10, 1);
-        known.take(IntentKind.SERVICE, list(11, services(1, 2)), now);
-        known.take(IntentKind.SERVICE, new WatchUpdate.Denied(), now);
+    void keepsObjectsWhenListPermissionIsDenied() {
+        listCluster(10, 1);
+        cache.apply(IntentKind.SERVICE, list(11, services(1, 2)), now);
+        cache.apply(IntentKind.SERVICE, new WatchUpdate.Denied(), now);
         assertThat(whole().declarations()).hasSize(2 + 2);
         assertThat(errors())
                 .containsExactly(
                         "services: the right to list and watch services is missing, so these stay"
                                 + " as they were; 'kubectl apply -f deploy/chart/rbac' gives it");
 
-        known.take(IntentKind.SERVICE, list(12, services(1, 1)), now);
+        cache.apply(IntentKind.SERVICE, list(12, services(1, 1)), now);
         assertThat(whole().declarations()).hasSize(2 + 1);
         assertThat(errors()).isEmpty();
     }
@@ -319,7 +320,7 @@ class IntentCacheTest {
     private static CachedObject[] services(int first, int last) {
         return IntStream.rangeClosed(first, last)
                 .mapToObj(i ->
-                        served(
+                        cachedObject(
                                 "shop/till" + i,
                                 11,
                                 "",
@@ -335,37 +336,35 @@ class IntentCacheTest {
                 .toArray(CachedObject[]::new);
     }
 
-    /**
-     * Lists a cluster with a Fabric and the given number of nodes.
-     */
-    private void begin(long version, int nodes) {
-        known.take(IntentKind.FABRIC, list(version, fabric(version, "")), now);
-        known.take(IntentKind.NODE, list(version, nodes(1, nodes)), now);
+    /** Lists a cluster with a Fabric and the given number of nodes. */
+    private void listCluster(long version, int nodes) {
+        cache.apply(IntentKind.FABRIC, list(version, fabric(version, "")), now);
+        cache.apply(IntentKind.NODE, list(version, nodes(1, nodes)), now);
         listOthers(version);
     }
 
     private void listOthers(long version) {
         EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
-                .forEach(kind -> known.take(kind, list(version), now));
+                .forEach(kind -> cache.apply(kind, list(version), now));
     }
 
-    private void pass(Duration time) {
+    private void advance(Duration time) {
         now = now.plus(time);
-        known.settle(now);
+        cache.settle(now);
     }
 
     private void confirm(String error, long version) {
         var number = CONFIRMATION.matcher(error);
         assertThat(number.find()).isTrue();
-        known.take(
+        cache.apply(
                 IntentKind.FABRIC, new WatchUpdate.Changed(fabric(version, number.group(1))), now);
     }
 
-    private Declared.Whole whole() {
-        return (Declared.Whole) known.declared();
+    private DeclaredObjects.Snapshot whole() {
+        return (DeclaredObjects.Snapshot) cache.declared();
     }
 
-    private List<String> wanted() {
+    private List<String> desiredNodes() {
         return whole().declarations().stream()
                 .filter(Declaration.OfNode.class::isInstance)
                 .map(declaration -> ((Declaration.OfNode) declaration).node().name())
@@ -375,7 +374,7 @@ class IntentCacheTest {
     /**
      * Returns the nodes whose change is rejected, so that they keep their previous desired state.
      */
-    private List<String> stays() {
+    private List<String> frozenNodes() {
         return whole().rejections().stream()
                 .map(rejection -> rejection.key().replace("Node ", ""))
                 .sorted(Comparator.comparingInt(IntentCacheTest::number))
@@ -408,7 +407,7 @@ class IntentCacheTest {
 
     private static CachedObject node(int number, long version, String podCidr) {
         var name = "node" + number;
-        return served(
+        return cachedObject(
                 name,
                 version,
                 "",
@@ -424,7 +423,7 @@ class IntentCacheTest {
     }
 
     private static CachedObject fabric(long version, String confirmed) {
-        return served(
+        return cachedObject(
                 "beijing",
                 version,
                 confirmed,
@@ -450,7 +449,7 @@ class IntentCacheTest {
                                                 .toList())));
     }
 
-    private static CachedObject served(
+    private static CachedObject cachedObject(
             String name, long version, String confirmed, Map<String, ?> manifest) {
         return new CachedObject(name, version, ManifestReader.read(name, manifest), confirmed);
     }

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.ApiAccess;
 import java.io.IOException;
@@ -32,7 +32,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the intent source against a fake API server without objects that responds slowly or with errors, which a real server rarely does.
+ * Tests the intent source against a fake API server without objects that responds slowly or with
+ * errors, which a real server rarely does.
  */
 class KubernetesIntentSourceTest {
     private static final String LIST =
@@ -44,15 +45,15 @@ class KubernetesIntentSourceTest {
             {"type": "BOOKMARK", "object": {"apiVersion": "v1", "kind": "Node", "metadata": {"resourceVersion": "7"}}}
             """;
 
-    private final List<Declared> heard = new CopyOnWriteArrayList<>();
+    private final List<DeclaredObjects> updates = new CopyOnWriteArrayList<>();
     private final AtomicInteger lists = new AtomicInteger();
-    private final AtomicInteger beats = new AtomicInteger();
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final AtomicInteger heartbeats = new AtomicInteger();
+    private final CountDownLatch testFinished = new CountDownLatch(1);
     private final HttpServer server;
-    private volatile Duration slowness = Duration.ZERO;
+    private volatile Duration heartbeatDelay = Duration.ZERO;
     private volatile String denied = "none";
-    private volatile int refusal = 403;
-    @TempDir private Path folder = Path.of("");
+    private volatile int errorStatus = 403;
+    @TempDir private Path directory = Path.of("");
 
     KubernetesIntentSourceTest() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -67,7 +68,7 @@ class KubernetesIntentSourceTest {
 
     @AfterEach
     void stop() {
-        over.countDown();
+        testFinished.countDown();
         server.stop(0);
     }
 
@@ -76,13 +77,13 @@ class KubernetesIntentSourceTest {
         boolean watches = query.contains("watch=true");
         try (exchange) {
             if (query.contains("limit=1")) {
-                beats.incrementAndGet();
-                over.await(slowness.toMillis(), TimeUnit.MILLISECONDS);
+                heartbeats.incrementAndGet();
+                testFinished.await(heartbeatDelay.toMillis(), TimeUnit.MILLISECONDS);
             } else if (!watches) {
                 lists.incrementAndGet();
             }
             if (exchange.getRequestURI().getPath().endsWith(denied)) {
-                exchange.sendResponseHeaders(refusal, -1);
+                exchange.sendResponseHeaders(errorStatus, -1);
                 return;
             }
             exchange.sendResponseHeaders(200, 0);
@@ -90,7 +91,7 @@ class KubernetesIntentSourceTest {
             body.write((watches ? BOOKMARK : LIST).getBytes(StandardCharsets.UTF_8));
             body.flush();
             if (watches) {
-                over.await();
+                testFinished.await();
             }
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -100,7 +101,7 @@ class KubernetesIntentSourceTest {
     private KubernetesIntentSource source() throws IOException {
         var kubeconfig =
                 Files.writeString(
-                        folder.resolve("kubeconfig"),
+                        directory.resolve("kubeconfig"),
                         """
                         apiVersion: v1
                         kind: Config
@@ -116,75 +117,73 @@ class KubernetesIntentSourceTest {
                 List.of(),
                 version(),
                 0.1,
-                ObjectListener.NOBODY);
+                ObjectListener.NONE);
     }
 
     private ClusterVersionFile version() {
-        return new ClusterVersionFile(folder.resolve("version"));
+        return new ClusterVersionFile(directory.resolve("version"));
     }
 
     @Test
-    void anErrorDoesNotEndIt() throws IOException {
+    void keepsRunningWhenListenerThrowsError() throws IOException {
         try (var source = source()) {
             source.start(now -> {
-                heard.add(now);
-                if (heard.size() == 1) {
+                updates.add(now);
+                if (updates.size() == 1) {
                     throw new StackOverflowError("simulates an object that is nested too deeply");
                 }
             });
-            await().atMost(Duration.ofSeconds(20)).until(() -> heard.size() == 2);
+            await().atMost(Duration.ofSeconds(20)).until(() -> updates.size() == 2);
         }
-        assertThat(heard).allMatch(Declared.Whole.class::isInstance);
+        assertThat(updates).allMatch(DeclaredObjects.Snapshot.class::isInstance);
     }
 
     @Test
-    void whoIsSlowIsNotSilent() throws IOException {
-        slowness = Duration.ofSeconds(8);
+    void doesNotRelistWhenServerIsSlow() throws IOException {
+        heartbeatDelay = Duration.ofSeconds(8);
         try (var source = source()) {
-            source.start(heard::add);
-            await().atMost(Duration.ofSeconds(40)).until(() -> beats.get() == 2);
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(40)).until(() -> heartbeats.get() == 2);
         }
         assertThat(lists).hasValue(IntentKind.values().length);
-        assertThat(heard).hasSize(1);
+        assertThat(updates).hasSize(1);
     }
 
-    /**
-     * A permission can be missing after an upgrade whose RBAC rules were not applied.
-     */
+    /** A permission can be missing after an upgrade whose RBAC rules were not applied. */
     @Test
-    void oneMissingRightStopsNothingElse() throws IOException {
+    void keepsWatchingOtherKindsWhenOnePermissionIsMissing() throws IOException {
         denied = "/clusters";
         try (var source = source()) {
-            source.start(heard::add);
-            await().atMost(Duration.ofSeconds(20)).until(() -> !heard.isEmpty());
+            source.start(updates::add);
+            await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
         }
-        assertThat(heard.getFirst())
-                .isInstanceOf(Declared.Whole.class)
+        assertThat(updates.getFirst())
+                .isInstanceOf(DeclaredObjects.Snapshot.class)
                 .asString()
                 .contains("the right to list and watch clusters.fabedge.io is missing");
     }
 
     @Test
-    void itKeepsHowFarTheServerHadCome() throws IOException {
+    void persistsLatestResourceVersion() throws IOException {
         try (var source = source()) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().atMost(Duration.ofSeconds(20)).until(() -> version().read() == 7);
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {410, 429, 500})
-    void aListThatFailsIsNotEmptyAndIsAskedForAgain(int code) throws IOException {
-        refusal = code;
+    void retriesFailedListInsteadOfTreatingItAsEmpty(int code) throws IOException {
+        errorStatus = code;
         denied = "clusters";
         try (var source = source()) {
-            source.start(heard::add);
-            await().atMost(Duration.ofMinutes(1)).until(() -> !heard.isEmpty());
-            assertThat(heard).allMatch(Declared.Unreadable.class::isInstance);
+            source.start(updates::add);
+            await().atMost(Duration.ofMinutes(1)).until(() -> !updates.isEmpty());
+            assertThat(updates).allMatch(DeclaredObjects.Unreadable.class::isInstance);
 
             denied = "none";
             await().atMost(Duration.ofMinutes(1))
-                    .until(() -> heard.getLast() instanceof Declared.Whole);
+                    .until(() -> updates.getLast() instanceof DeclaredObjects.Snapshot);
         }
     }
 }

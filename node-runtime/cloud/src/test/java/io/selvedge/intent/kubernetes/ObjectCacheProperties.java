@@ -4,7 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,26 +15,26 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that the cache converges to the objects of the API server, regardless of which watch events it misses.
+ * Checks that the cache converges to the objects of the API server, regardless of which watch
+ * events it misses.
  */
 class ObjectCacheProperties {
     private static final int STEPS = 200;
     private static final int NAMES = 12;
-    private static final Declared.Whole NOTHING = new Declared.Whole(List.of(), List.of());
+    private static final DeclaredObjects.Snapshot NOTHING =
+            new DeclaredObjects.Snapshot(List.of(), List.of());
 
-    /**
-     * A simulated API server, and a cache that receives its watch events only while connected.
-     */
-    private static final class Story {
+    /** A simulated API server, and a cache that receives its watch events only while connected. */
+    private static final class WatchScenario {
         private final Random random;
         private final TreeMap<String, Long> server = new TreeMap<>();
-        private final ObjectCache known =
+        private final ObjectCache cache =
                 new ObjectCache(Map.of(), 0, new RemovalLimit(0, Duration.ofSeconds(1)));
         private Instant now = Instant.EPOCH;
         private long version = 1;
         private boolean connected;
 
-        Story(long seed) {
+        WatchScenario(long seed) {
             random = new Random(seed);
             // Keep one object permanently, because the cache treats an empty list as an error.
             server.put("always", version);
@@ -43,7 +43,7 @@ class ObjectCacheProperties {
 
         void step() {
             now = now.plusSeconds(5);
-            known.settle(now);
+            cache.settle(now);
             version++;
             var name = "node" + random.nextInt(NAMES);
             switch (random.nextInt(6)) {
@@ -52,34 +52,35 @@ class ObjectCacheProperties {
                 case 2, 3 -> remove(name);
                 default -> {
                     server.put(name, version);
-                    tell(new WatchUpdate.Changed(object(name)));
+                    deliver(new WatchUpdate.Changed(object(name)));
                 }
             }
         }
 
         /**
-         * Deletes an object. At most one deletion is missed while disconnected, so that no confirmation is required.
+         * Deletes an object. At most one deletion is missed while disconnected, so that no
+         * confirmation is required.
          */
         private void remove(String name) {
             long missed =
-                    known.objects().keySet().stream()
+                    cache.objects().keySet().stream()
                             .filter(each -> !server.containsKey(each))
                             .count();
             if ((connected || missed == 0) && server.remove(name) != null) {
-                tell(new WatchUpdate.Deleted(name, version));
+                deliver(new WatchUpdate.Deleted(name, version));
             }
         }
 
-        private void tell(WatchUpdate news) {
+        private void deliver(WatchUpdate update) {
             if (connected) {
-                known.take(news, now);
+                cache.apply(update, now);
             }
         }
 
         void list() {
             now = now.plusSeconds(5);
             var objects = server.keySet().stream().map(this::object).toList();
-            known.take(new WatchUpdate.Complete(version, objects), now);
+            cache.apply(new WatchUpdate.Complete(version, objects), now);
             connected = true;
         }
 
@@ -89,19 +90,19 @@ class ObjectCacheProperties {
     }
 
     @Property(tries = 300)
-    void aFollowerEndsWithWhatTheServerHas(@ForAll long seed) {
-        var story = new Story(seed);
+    void cacheConvergesToServerState(@ForAll long seed) {
+        var scenario = new WatchScenario(seed);
         for (int i = 0; i < STEPS; i++) {
-            story.step();
+            scenario.step();
         }
-        story.list();
+        scenario.list();
 
-        assertThat(story.known.objects().keySet()).isEqualTo(story.server.keySet());
-        assertThat(story.known.objects())
+        assertThat(scenario.cache.objects().keySet()).isEqualTo(scenario.server.keySet());
+        assertThat(scenario.cache.objects())
                 .allSatisfy((name, object) -> {
-                    assertThat(object.doubt()).isNull();
-                    assertThat(object.version()).isEqualTo(story.server.get(name));
+                    assertThat(object.anomaly()).isNull();
+                    assertThat(object.version()).isEqualTo(scenario.server.get(name));
                 });
-        assertThat(story.known.version()).isEqualTo(story.version);
+        assertThat(scenario.cache.version()).isEqualTo(scenario.version);
     }
 }

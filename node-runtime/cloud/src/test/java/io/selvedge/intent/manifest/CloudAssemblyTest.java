@@ -5,9 +5,9 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudAccess;
 import io.selvedge.model.CloudNetwork;
@@ -24,14 +24,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the desired state for a cluster whose cloud nodes run another CNI, such as Flannel or Calico.
+ * Tests the desired state for a cluster whose cloud nodes run another CNI, such as Flannel or
+ * Calico.
  */
 class CloudAssemblyTest {
 
     private static final String EDGE = "node-role.kubernetes.io/edge: ''";
 
     @Test
-    void besideFlannelNodesKeepTheirCidrsAndFewHoldTheAuthority() throws IOException {
+    void keepsFlannelCidrsAndRunsAuthorityOnLabeledNodes() throws IOException {
         var intent =
                 read(
                                 "flannel",
@@ -49,7 +50,7 @@ class CloudAssemblyTest {
     }
 
     @Test
-    void besideFlannelNoAnnotationTakesWhatKubernetesMayGiveAnother() throws IOException {
+    void ignoresSubnetsAnnotationWithFlannel() throws IOException {
         var edge =
                 node("edge2", EDGE, "10.244.3.0/24", "192.168.1.1")
                         .replace(
@@ -60,7 +61,7 @@ class CloudAssemblyTest {
     }
 
     @Test
-    void besideCalicoWhatKubernetesGivesCountsForNobody() throws IOException {
+    void ignoresKubernetesPodCidrsWithCalico() throws IOException {
         var read =
                 read(
                         "calico",
@@ -84,7 +85,7 @@ class CloudAssemblyTest {
         "nonsense, 0",
         "\"\", 0"
     })
-    void anEdgeIsReachedByNoAddressThatMayBeAnothers(String address, int granted)
+    void grantsEdgeNoAddressThatMayBelongToAnotherHost(String address, int granted)
             throws IOException {
         var intent = read("flannel", node("edge2", EDGE, "10.244.3.0/24", address)).intent();
         assertThat(of(intent, "edge2").cloudAccess().addresses()).hasSize(granted);
@@ -92,7 +93,7 @@ class CloudAssemblyTest {
 
     @ParameterizedTest
     @CsvSource({"false, true", "no, true", "true, false"})
-    void aLabelClosesAnEdge(String value, boolean denied) throws IOException {
+    void labelDeniesCloudAccessToEdge(String value, boolean denied) throws IOException {
         var intent =
                 read(
                                 "flannel",
@@ -106,7 +107,7 @@ class CloudAssemblyTest {
     }
 
     @Test
-    void aCloudThatOutgrowsTheSettingsLosesAddressesBeforePods() throws IOException {
+    void dropsHostAddressesBeforePodCidrsWhenCloudIsTooLarge() throws IOException {
         var more =
                 IntStream.range(0, 1_000)
                         .mapToObj(i ->
@@ -127,16 +128,17 @@ class CloudAssemblyTest {
     }
 
     /**
-     * Assembles an example with additional manifests. Also asserts that the manifests survive being written and reread, as the last good copy is.
+     * Assembles an example with additional manifests. Also asserts that the manifests survive being
+     * written and reread, as the last good copy is.
      */
     private static IntentResult.Loaded read(String example, String more) throws IOException {
-        var folder = Path.of("../../examples", example);
+        var directory = Path.of("../../examples", example);
         var declared =
                 ManifestReader.read(
                         "all.yaml",
-                        Files.readString(folder.resolve("fabric.yaml"))
+                        Files.readString(directory.resolve("fabric.yaml"))
                                 + "---\n"
-                                + Files.readString(folder.resolve("nodes.yaml"))
+                                + Files.readString(directory.resolve("nodes.yaml"))
                                 + more);
         assertThat(
                         ManifestReader.read(
@@ -144,7 +146,8 @@ class CloudAssemblyTest {
                                 .declarations())
                 .map(Declaration::content)
                 .isEqualTo(declared.declarations().stream().map(Declaration::content).toList());
-        return (IntentResult.Loaded) IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
+        return (IntentResult.Loaded)
+                IntentAssembler.assemble("intent", declared, LastGoodObjects.EMPTY);
     }
 
     private static String node(String name, String labels, String pods, String address) {

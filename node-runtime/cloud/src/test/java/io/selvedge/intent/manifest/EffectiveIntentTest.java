@@ -4,11 +4,11 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.directory.FolderIntent;
-import io.selvedge.intent.directory.FolderIntentTest;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryTest;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -25,26 +25,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests which parts of the desired state remain in effect while the manifests contain errors.
- */
+/** Tests which parts of the desired state remain in effect while the manifests contain errors. */
 class EffectiveIntentTest {
-    private final Map<String, List<IpAddress>> names = new HashMap<>();
-    @TempDir private Path folder;
+    private final Map<String, List<IpAddress>> dnsRecords = new HashMap<>();
+    @TempDir private Path directory;
     @TempDir private Path state;
-    private EffectiveIntent standing;
+    private EffectiveIntent effective;
     private List<ManifestError> errors = List.of();
 
     EffectiveIntentTest() {
-        this.standing = new EffectiveIntent(Path.of("none"), this::resolve);
+        this.effective = new EffectiveIntent(Path.of("none"), this::resolve);
     }
 
     @BeforeEach
     void startWithTwoEdges() throws IOException {
         restart();
-        write("fabric.yaml", IntentTexts.fabric());
+        write("fabric.yaml", SampleManifests.fabric());
         for (int i = 0; i < 3; i++) {
-            write("node%d.yaml".formatted(i), IntentTexts.node(i));
+            write("node%d.yaml".formatted(i), SampleManifests.node(i));
         }
         write("line.yaml", community("line", "node1", "node2"));
         assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
@@ -52,9 +50,9 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void aBadObjectStaysWhatItWasWhileTheRestCounts() throws IOException {
+    void keepsLastGoodVersionOfInvalidObjectAndAppliesRest() throws IOException {
         replace("node1.yaml", "10.244.1.0/24", "10.244.1.0/33");
-        write("node3.yaml", IntentTexts.node(3));
+        write("node3.yaml", SampleManifests.node(3));
 
         assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
         assertThat(podCidrs("node3")).isEqualTo("[10.244.3.0/24]");
@@ -72,12 +70,12 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void aFileThatIsNoYamlKeepsAllThatItHeld() throws IOException {
-        write("node1.yaml", IntentTexts.node(1) + "---\n" + IntentTexts.node(3));
+    void keepsAllObjectsOfUnparsableFile() throws IOException {
+        write("node1.yaml", SampleManifests.node(1) + "---\n" + SampleManifests.node(3));
         assertThat(intent().nodes()).hasSize(4);
         for (var text : List.of("kind: [", "", "kind: Nod\napiVersion: v1\n")) {
             write("node1.yaml", text);
-            Files.deleteIfExists(folder.resolve("node2.yaml"));
+            Files.deleteIfExists(directory.resolve("node2.yaml"));
 
             restart();
             assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node3");
@@ -86,9 +84,9 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void whatIsRemovedGoes() throws IOException {
-        Files.delete(folder.resolve("line.yaml"));
-        Files.delete(folder.resolve("node1.yaml"));
+    void removesObjectsOfDeletedFiles() throws IOException {
+        Files.delete(directory.resolve("line.yaml"));
+        Files.delete(directory.resolve("node1.yaml"));
 
         assertThat(intent().communities()).isEmpty();
         assertThat(intent().nodes().keySet()).containsExactly("node0", "node2");
@@ -96,31 +94,33 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void ofTwoThatConflictTheOneThatChangedIsRefused() throws IOException {
+    void rejectsTheChangedObjectOfAConflict() throws IOException {
         replace("node1.yaml", "10.244.1.0", "10.244.2.0");
         assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
         assertThat(errors).singleElement().returns("node1.yaml", ManifestError::file);
 
-        write("node1.yaml", IntentTexts.node(1));
+        write("node1.yaml", SampleManifests.node(1));
         replace("node2.yaml", "10.244.2.0", "10.244.1.0");
         assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
         assertThat(errors).singleElement().returns("node2.yaml", ManifestError::file);
 
         replace("node1.yaml", "10.244.1.0", "10.244.2.0");
-        assertThat(podCidrs("node1")).as("two nodes may swap their pod CIDRs").isEqualTo("[10.244.2.0/24]");
+        assertThat(podCidrs("node1"))
+                .as("two nodes may swap their pod CIDRs")
+                .isEqualTo("[10.244.2.0/24]");
         assertThat(errors).isEmpty();
     }
 
     @Test
-    void ofTwoWithOneNameTheFormerCounts() throws IOException {
-        write("a-copy.yaml", IntentTexts.node(2).replace("10.244.2.0", "10.244.9.0"));
+    void keepsExistingObjectWhenNameIsDuplicated() throws IOException {
+        write("a-copy.yaml", SampleManifests.node(2).replace("10.244.2.0", "10.244.9.0"));
 
         assertThat(podCidrs("node2")).isEqualTo("[10.244.2.0/24]");
         assertThat(errors).singleElement().returns("a-copy.yaml", ManifestError::file);
     }
 
     @Test
-    void aFabricThatItsNodesDoNotFitFallsBack() throws IOException {
+    void keepsLastGoodFabricWhenItExcludesNodesOrIsDeleted() throws IOException {
         replace("fabric.yaml", "10.244.0.0/16", "10.244.0.0/23");
 
         assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
@@ -131,24 +131,24 @@ class EffectiveIntentTest {
                     assertThat(error.problem()).contains("Node node2");
                 });
 
-        Files.delete(folder.resolve("fabric.yaml"));
+        Files.delete(directory.resolve("fabric.yaml"));
         assertThat(intent().fabric().clusterCidrs()).hasToString("[10.244.0.0/16]");
         assertThat(errors).singleElement().matches(error -> error.problem().contains("no Fabric"));
     }
 
     @Test
-    void aConnectorStaysWhileTheFabricNamesIt() throws IOException {
-        Files.delete(folder.resolve("node0.yaml"));
+    void keepsConnectorWhileFabricReferencesIt() throws IOException {
+        Files.delete(directory.resolve("node0.yaml"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
         assertThat(errors).singleElement().matches(error -> error.problem().contains("is gone"));
 
-        write("node0.yaml", IntentTexts.node(0).replace("/connector", "/edge"));
+        write("node0.yaml", SampleManifests.node(0).replace("/connector", "/edge"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
         assertThat(errors).singleElement().matches(e -> e.problem().contains("not a connector"));
     }
 
     @Test
-    void aCommunityCountsWithTheMembersThatAreKnown() throws IOException {
+    void acceptsCommunityWithoutItsUnknownMembers() throws IOException {
         write("line.yaml", community("line", "node1", "node9"));
 
         assertThat(members()).containsExactly("beijing.node1");
@@ -158,33 +158,34 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void theMemberConnectorMeansThoseOfTheFabricUnlessANodeIsCalledSo() throws IOException {
+    void expandsConnectorMemberUnlessNodeHasThatName() throws IOException {
         write("line.yaml", community("line", "node1", "connector"));
         assertThat(members()).containsExactly("beijing.node0", "beijing.node1");
         assertThat(errors).isEmpty();
 
-        write("node3.yaml", IntentTexts.node(3).replace("name: node3", "name: connector"));
+        write("node3.yaml", SampleManifests.node(3).replace("name: node3", "name: connector"));
         assertThat(members()).containsExactly("beijing.connector", "beijing.node1");
     }
 
     @Test
-    void anEdgeWithoutPodCidrIsLeftOutAndSaid() throws IOException {
-        write("node3.yaml", IntentTexts.node(3).replaceAll("spec: .*", "spec: {}"));
+    void skipsAndReportsEdgeWithoutPodCidr() throws IOException {
+        write("node3.yaml", SampleManifests.node(3).replaceAll("spec: .*", "spec: {}"));
 
         assertThat(intent().nodes().keySet()).containsExactly("node0", "node1", "node2");
         assertThat(errors).singleElement().matches(e -> e.problem().contains("no pod CIDR yet"));
     }
 
     @Test
-    void hostNamesAreResolvedEachTimeAndKeepTheirLastAddresses() throws IOException {
-        names.put("connector.example.com", addresses("203.0.113.7", "127.0.0.1", "203.0.113.5"));
+    void resolvesHostNamesEachTimeAndKeepsLastAddresses() throws IOException {
+        dnsRecords.put(
+                "connector.example.com", addresses("203.0.113.7", "127.0.0.1", "203.0.113.5"));
         replace("fabric.yaml", "[10.99.1.2]", "[Connector.example.com]");
         assertThat(connector()).isEqualTo(addresses("203.0.113.5", "203.0.113.7"));
 
-        names.put("connector.example.com", addresses("203.0.113.9"));
+        dnsRecords.put("connector.example.com", addresses("203.0.113.9"));
         assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
 
-        names.clear();
+        dnsRecords.clear();
         assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
         restart();
         assertThat(connector()).isEqualTo(addresses("203.0.113.9"));
@@ -192,7 +193,7 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void aConnectorWithoutAnyAddressChangesNothing() throws IOException {
+    void keepsConnectorAddressWhenNewNameDoesNotResolve() throws IOException {
         replace("fabric.yaml", "[10.99.1.2]", "[unknown.example.com]");
 
         assertThat(connector()).isEqualTo(addresses("10.99.1.2"));
@@ -205,30 +206,28 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void allHasToBeGoodOnceWhereNothingIsKept() throws IOException {
-        Files.delete(kept());
+    void requiresValidManifestsWithoutLastGoodCopy() throws IOException {
+        Files.delete(lastGoodFile());
         restart();
         write("node1.yaml", "kind: [");
-        assertThat(look()).isInstanceOf(IntentResult.Refused.class);
-        assertThat(kept()).doesNotExist();
+        assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
+        assertThat(lastGoodFile()).doesNotExist();
 
-        Files.writeString(kept(), "files: [");
+        Files.writeString(lastGoodFile(), "files: [");
         restart();
-        assertThat(look()).isInstanceOf(IntentResult.Refused.class);
+        assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
 
-        write("node1.yaml", IntentTexts.node(1));
-        assertThat(look()).isInstanceOf(IntentResult.Loaded.class);
+        write("node1.yaml", SampleManifests.node(1));
+        assertThat(reload()).isInstanceOf(IntentResult.Loaded.class);
     }
 
-    /**
-     * Many clusters already contain invalid Services when their desired state is first read.
-     */
+    /** Many clusters already contain invalid Services when their desired state is first read. */
     @Test
-    void whatCannotEndANodeNeedNotBeGood() throws IOException {
-        Files.delete(kept());
+    void toleratesServiceErrorsWithoutLastGoodCopy() throws IOException {
+        Files.delete(lastGoodFile());
         restart();
         replace("fabric.yaml", "[10.96.0.0/16]", "[]");
-        write("till.yaml", IntentTexts.service("till-a"));
+        write("till.yaml", SampleManifests.service("till-a"));
         write("desk.yaml", "apiVersion: v1\nkind: Service\nmetadata: { name: desk }\n");
 
         assertThat(intent().nodes()).hasSize(3);
@@ -238,35 +237,36 @@ class EffectiveIntentTest {
     }
 
     @Test
-    void onlyItsOwnerReadsWhatIsKept() throws IOException {
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kept())))
+    void lastGoodFileIsReadableOnlyByOwner() throws IOException {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(lastGoodFile())))
                 .isEqualTo("rw-------");
     }
 
-    private Path kept() {
+    private Path lastGoodFile() {
         return state.resolve("kept");
     }
 
     private void restart() {
-        standing = new EffectiveIntent(kept(), this::resolve);
+        effective = new EffectiveIntent(lastGoodFile(), this::resolve);
     }
 
     private List<IpAddress> resolve(String host) throws UnknownHostException {
-        var addresses = names.get(host);
+        var addresses = dnsRecords.get(host);
         if (addresses == null) {
             throw new UnknownHostException(host);
         }
         return addresses;
     }
 
-    private IntentResult look() throws IOException {
-        return standing.take("intent", (Declared.Whole) new FolderIntent(folder).declared());
+    private IntentResult reload() throws IOException {
+        return effective.update(
+                "intent", (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared());
     }
 
     private Intent intent() throws IOException {
-        var reading = look();
+        var reading = reload();
         errors = reading.errors();
-        return FolderIntentTest.loaded(reading);
+        return ManifestDirectoryTest.loaded(reading);
     }
 
     private String podCidrs(String node) throws IOException {
@@ -296,11 +296,11 @@ class EffectiveIntentTest {
     }
 
     private void write(String file, String text) throws IOException {
-        Files.writeString(folder.resolve(file), text);
+        Files.writeString(directory.resolve(file), text);
     }
 
     private void replace(String file, String old, String now) throws IOException {
-        var text = Files.readString(folder.resolve(file));
+        var text = Files.readString(directory.resolve(file));
         assertThat(text).contains(old);
         write(file, text.replace(old, now));
     }

@@ -5,11 +5,11 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
-import io.selvedge.intent.LastGood.KeptObject;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -19,15 +19,11 @@ import java.util.stream.Collectors;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Checks the invariants of the assembled desired state under random edits of the manifests.
- */
+/** Checks the invariants of the assembled desired state under random edits of the manifests. */
 class IntentAssemblyProperties {
     private static final int EDITS = 8;
 
-    /**
-     * Generates a fabric so small that almost every edit conflicts with another object.
-     */
+    /** Generates a fabric so small that almost every edit conflicts with another object. */
     private static String manifests(Random random) {
         var text = new StringBuilder();
         if (random.nextInt(8) > 0) {
@@ -69,14 +65,12 @@ class IntentAssemblyProperties {
                         spec: { members: [beijing.node%d, beijing.connector] }
                         """
                                 .formatted(random.nextInt(7)))
-                .append(surroundings(random))
+                .append(otherResources(random))
                 .toString();
     }
 
-    /**
-     * Generates Services, another cluster, and sometimes Calico resources.
-     */
-    private static String surroundings(Random random) {
+    /** Generates Services, another cluster, and sometimes Calico resources. */
+    private static String otherResources(Random random) {
         var text = new StringBuilder();
         for (int service = 0; service < 3; service++) {
             text.append(
@@ -133,19 +127,19 @@ class IntentAssemblyProperties {
     }
 
     @Property(tries = 500)
-    void whatCountsFitsTogetherAndNobodyPaysForAnothersEdit(@ForAll long seed) {
+    void acceptedStateIsConsistentAndKeepsUnchangedObjects(@ForAll long seed) {
         var random = new Random(seed);
-        var last = LastGood.NOTHING;
+        var last = LastGoodObjects.EMPTY;
         for (int edit = 0; edit < EDITS; edit++) {
             var declared = ManifestReader.read("all.yaml", manifests(random));
-            var reading = IntentAssembly.assemble("intent", declared, last);
+            var reading = IntentAssembler.assemble("intent", declared, last);
             if (!(reading instanceof IntentResult.Loaded(var intent, _, var good))) {
                 assertThat(last.objects()).as("an accepted fabric is never dropped").isEmpty();
                 assertThat(reading.errors()).isNotEmpty();
                 continue;
             }
-            var alone = new Declared.Whole(declarations(good), List.of());
-            assertThat(IntentAssembly.assemble("good", alone, LastGood.NOTHING))
+            var alone = new DeclaredObjects.Snapshot(declarations(good), List.of());
+            assertThat(IntentAssembler.assemble("good", alone, LastGoodObjects.EMPTY))
                     .isInstanceOfSatisfying(
                             IntentResult.Loaded.class,
                             again -> assertThat(again.intent()).isEqualTo(intent));
@@ -161,9 +155,9 @@ class IntentAssemblyProperties {
     }
 
     @Property(tries = 100)
-    void whatIsKeptIsReadAsItWas(@ForAll long seed) throws IOException {
+    void lastGoodFileSurvivesRoundTrip(@ForAll long seed) throws IOException {
         var declared = ManifestReader.read("all.yaml", manifests(new Random(seed)));
-        var reading = IntentAssembly.assemble("intent", declared, LastGood.NOTHING);
+        var reading = IntentAssembler.assemble("intent", declared, LastGoodObjects.EMPTY);
         if (reading instanceof IntentResult.Loaded(_, _, var good)) {
             var path = Files.createTempFile("kept", "");
             try {
@@ -171,7 +165,7 @@ class IntentAssemblyProperties {
                 file.write(good);
                 assertThat(contents(file.read())).isEqualTo(contents(good));
                 assertThat(file.read().objects().values())
-                        .extracting(KeptObject::file)
+                        .extracting(AcceptedObject::file)
                         .containsOnly("all.yaml");
             } finally {
                 Files.delete(path);
@@ -179,11 +173,11 @@ class IntentAssemblyProperties {
         }
     }
 
-    private static List<Declaration> declarations(LastGood good) {
-        return good.objects().values().stream().map(KeptObject::declaration).toList();
+    private static List<Declaration> declarations(LastGoodObjects good) {
+        return good.objects().values().stream().map(AcceptedObject::declaration).toList();
     }
 
-    private static Map<String, Object> contents(LastGood good) {
+    private static Map<String, Object> contents(LastGoodObjects good) {
         return declarations(good).stream()
                 .collect(Collectors.toMap(Declaration::key, Declaration::content));
     }

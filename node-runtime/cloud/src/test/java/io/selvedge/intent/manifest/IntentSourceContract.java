@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.ServiceSpec;
 import java.time.Duration;
 import java.util.List;
@@ -19,36 +19,26 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/**
- * The tests that every {@link IntentSource} implementation must pass.
- */
+/** The tests that every {@link IntentSource} implementation must pass. */
 public abstract class IntentSourceContract {
-    protected final List<Declared> heard = new CopyOnWriteArrayList<>();
+    protected final List<DeclaredObjects> updates = new CopyOnWriteArrayList<>();
 
-    /**
-     * Creates a source with valid manifests that declare {@code edges} edges.
-     */
+    /** Creates a source with valid manifests that declare {@code edges} edges. */
     protected abstract IntentSource source(int edges) throws Exception;
 
-    /**
-     * Changes the manifests of the source to declare the given number of edges.
-     */
+    /** Changes the manifests of the source to declare the given number of edges. */
     protected abstract void change(int edges) throws Exception;
 
-    /**
-     * Adds manifests to the source.
-     */
+    /** Adds manifests to the source. */
     protected abstract void add(String manifests) throws Exception;
 
-    /**
-     * Makes the manifests of the source unreadable.
-     */
-    protected abstract void spoil() throws Exception;
+    /** Makes the manifests of the source unreadable. */
+    protected abstract void makeUnreadable() throws Exception;
 
     @Test
-    void tellsTheFirstAndThenEachThatDiffers() throws Exception {
+    void reportsInitialStateAndThenOnlyChanges() throws Exception {
         try (var source = source(1)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 1);
             change(2);
             await().until(() -> edges(last()) == 2);
@@ -56,52 +46,53 @@ public abstract class IntentSourceContract {
             change(1);
             await().until(() -> edges(last()) == 1);
         }
-        for (int i = 1; i < heard.size(); i++) {
-            assertThat(heard.get(i)).isNotEqualTo(heard.get(i - 1));
+        for (int i = 1; i < updates.size(); i++) {
+            assertThat(updates.get(i)).isNotEqualTo(updates.get(i - 1));
         }
     }
 
     @Test
-    void neverTakesTroubleForDeletion() throws Exception {
+    void neverReportsReadErrorAsDeletion() throws Exception {
         try (var source = source(2)) {
-            source.start(heard::add);
+            source.start(updates::add);
             await().until(() -> edges(last()) == 2);
-            spoil();
+            makeUnreadable();
             await().until(() -> edges(last()) == -1);
             change(2);
             await().until(() -> edges(last()) == 2);
         }
-        assertThat(heard).allMatch(each -> edges(each) != 0 && edges(each) != 1);
+        assertThat(updates).allMatch(each -> edges(each) != 0 && edges(each) != 1);
     }
 
     @Test
-    void isSilentOnceClosed() throws Exception {
+    void reportsNothingAfterClose() throws Exception {
         var source = source(1);
-        source.start(heard::add);
+        source.start(updates::add);
         await().until(() -> edges(last()) == 1);
         source.close();
-        int before = heard.size();
+        int before = updates.size();
         change(2);
-        await().during(Duration.ofMillis(300)).until(() -> heard.size() == before);
+        await().during(Duration.ofMillis(300)).until(() -> updates.size() == before);
     }
 
     @Test
-    void tellsOfServicesAndTheirPods() throws Exception {
+    void reportsServicesAndTheirPods() throws Exception {
         try (var source = source(1)) {
-            source.start(heard::add);
-            add(IntentTexts.service("till-a"));
+            source.start(updates::add);
+            add(SampleManifests.service("till-a"));
             await().until(() -> pods().equals("{node1=[till-a]}"));
-            add(IntentTexts.service("till-b"));
+            add(SampleManifests.service("till-b"));
             await().until(() -> pods().equals("{node1=[till-b]}"));
         }
     }
 
     /**
-     * Returns the pods of the Service by node, or an empty string if the Service has not been assembled yet.
+     * Returns the pods of the Service by node, or an empty string if the Service has not been
+     * assembled yet.
      */
     private String pods() {
-        if (last() instanceof Declared.Whole whole
-                && IntentAssembly.assemble("intent", whole, LastGood.NOTHING)
+        if (last() instanceof DeclaredObjects.Snapshot whole
+                && IntentAssembler.assemble("intent", whole, LastGoodObjects.EMPTY)
                         instanceof IntentResult.Loaded(var intent, _, _)) {
             var service = intent.services().get("default/till");
             return service == null
@@ -119,15 +110,16 @@ public abstract class IntentSourceContract {
         return "";
     }
 
-    protected Declared last() {
-        return heard.isEmpty() ? new Declared.Unreadable("no update received yet") : heard.getLast();
+    protected DeclaredObjects last() {
+        return updates.isEmpty()
+                ? new DeclaredObjects.Unreadable("no update received yet")
+                : updates.getLast();
     }
 
-    /**
-     * Returns the number of declared edges, or -1 if any manifest is unreadable or rejected.
-     */
-    protected static int edges(Declared declared) {
-        return declared instanceof Declared.Whole(var all, var rejected) && rejected.isEmpty()
+    /** Returns the number of declared edges, or -1 if any manifest is unreadable or rejected. */
+    protected static int edges(DeclaredObjects declared) {
+        return declared instanceof DeclaredObjects.Snapshot(var all, var rejected)
+                        && rejected.isEmpty()
                 ? (int) all.stream().filter(Declaration.OfNode.class::isInstance).count() - 1
                 : -1;
     }

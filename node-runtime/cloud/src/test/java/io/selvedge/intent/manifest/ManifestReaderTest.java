@@ -5,9 +5,9 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
-import io.selvedge.intent.Declared.Rejection;
-import io.selvedge.intent.Located;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.LocatedValue;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -74,11 +74,11 @@ class ManifestReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"100.71.0.0/16", "fd71:5e1::/64", "fd71:5e1::/120"})
-    void nodesHaveAddressesOfEitherFamily(String range) {
+    void acceptsIpv4OrIpv6FabricCidr(String range) {
         var declared = (Declaration.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
         assertThat(declared.fabricCidr())
                 .isNotNull()
-                .extracting(Located::value)
+                .extracting(LocatedValue::value)
                 .isEqualTo(Cidr.parse(range));
     }
 
@@ -93,7 +93,7 @@ class ManifestReaderTest {
                     100.71.0.0/25              | at least 256 addresses
                     fe80::/64                  | that nothing else uses
                     """)
-    void aRangeThatNodesCannotUseIsRefused(String range, String problem) {
+    void rejectsUnusableFabricCidr(String range, String problem) {
         assertThat(ManifestReader.read("a.yaml", fabric(range)).toString())
                 .contains("spec.fabricCIDR", problem);
     }
@@ -105,7 +105,7 @@ class ManifestReaderTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"control-plane", "master", "worker", "infra", "etcd", "ingress", "node"})
-    void rolesOfKubernetesAloneAreCloudNodes(String role) {
+    void treatsNodeWithOnlyKubernetesRoleAsCloudNode(String role) {
         var text = NODE.replace("kubernetes.io/edge", "kubernetes.io/" + role);
         var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
         assertThat(declared.node().roles()).containsExactly(Role.CLOUD);
@@ -129,7 +129,7 @@ class ManifestReaderTest {
     }
 
     @Test
-    void readsWhatKubectlPrints() {
+    void readsListPrintedByKubectl() {
         String list =
                 """
                 apiVersion: v1
@@ -162,11 +162,11 @@ class ManifestReaderTest {
                     assertThat(rejection.error().field()).isEqualTo("items[1].metadata.name");
                 });
         assertThat(ManifestReader.read("none.yaml", "{apiVersion: v1, kind: List, items: []}"))
-                .isEqualTo(new Declared.Whole(List.of(), List.of()));
+                .isEqualTo(new DeclaredObjects.Snapshot(List.of(), List.of()));
     }
 
     @Test
-    void itemsOfATypedListNeedNotSayWhatTheyAre() {
+    void infersKindOfItemsInTypedList() {
         String nodes =
                 """
                 { "kind": "NodeList", "apiVersion": "v1", "metadata": {}, "items": [
@@ -185,7 +185,7 @@ class ManifestReaderTest {
     }
 
     @Test
-    void publicAddressesMayEndWithACommaAndBeHostNames() {
+    void acceptsHostNamesAndTrailingCommaInPublicAddresses() {
         String text = NODE.replace("2001:db8::2\"", "Edge1.example.com, \"");
 
         var declared = (Declaration.OfNode) only(ManifestReader.read("a.yaml", text));
@@ -195,7 +195,7 @@ class ManifestReaderTest {
     }
 
     @Test
-    void ofPublicAddressesThatWithAnotherPortIsLeftOutAlone() {
+    void dropsOnlyThePublicAddressWithADifferentPort() {
         var node = ManifestReader.read("a.yaml", NODE.replace("2001:db8::2", "10.99.2.3:4500"));
         assertThat(node.declarations())
                 .singleElement()
@@ -392,7 +392,7 @@ class ManifestReaderTest {
     }
 
     @Test
-    void oneBadDocumentHidesNoOther() {
+    void readsOtherDocumentsWhenOneIsInvalid() {
         var parsed =
                 ManifestReader.read(
                         "two.yaml", NODE.replace("plant-a", "a b") + "---\n" + COMMUNITY);
@@ -401,7 +401,7 @@ class ManifestReaderTest {
         assertThat(parsed.declarations()).extracting(Declaration::title).hasSize(1);
     }
 
-    private static Declaration only(Declared.Whole parsed) {
+    private static Declaration only(DeclaredObjects.Snapshot parsed) {
         assertThat(parsed.rejections()).isEqualTo(List.of());
         assertThat(parsed.declarations()).hasSize(1);
         return parsed.declarations().getFirst();

@@ -5,8 +5,8 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.FolderIntent;
-import io.selvedge.intent.directory.FolderIntentTest;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryTest;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,35 +17,37 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the examples in {@code docs/manifests.md} form a valid fabric, and that its example error matches the real message.
+ * Checks that the examples in {@code docs/manifests.md} form a valid fabric, and that its example
+ * error matches the real message.
  */
 class ManifestsPageTest {
     private static final Pattern BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
     private static final Pattern ERROR = Pattern.compile("(?m)^! (nodes.yaml:.*)$");
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void itsExamplesAreReadAsItSays() throws IOException {
+    void examplesAndErrorMessageMatchImplementation() throws IOException {
         var page = Files.readString(Path.of("../../docs/manifests.md"));
         var blocks = BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
         for (int i = 0; i < blocks.size(); i++) {
-            Files.writeString(folder.resolve(i == 0 ? "nodes.yaml" : i + ".yaml"), blocks.get(i));
+            Files.writeString(
+                    directory.resolve(i == 0 ? "nodes.yaml" : i + ".yaml"), blocks.get(i));
         }
 
-        var intent = FolderIntentTest.loaded(read());
+        var intent = ManifestDirectoryTest.loaded(read());
         assertThat(intent.nodes().keySet()).containsExactly("cloud1", "edge1");
         assertThat(intent.communities().values())
                 .flatExtracting(community -> community.members())
                 .containsExactly("beijing.cloud1", "beijing.edge1");
 
         var wrong = blocks.getFirst().replace("10.244.1.0/24", "10.244.1.0/33");
-        Files.writeString(folder.resolve("nodes.yaml"), wrong);
+        Files.writeString(directory.resolve("nodes.yaml"), wrong);
         assertThat(ERROR.matcher(page).results().map(error -> error.group(1)))
                 .containsExactly(read().errors().getFirst().toString());
     }
 
     private IntentResult read() {
-        return new FolderIntent(folder).read(_ -> List.of(IpAddress.parse("203.0.113.9")));
+        return new ManifestDirectory(directory).read(_ -> List.of(IpAddress.parse("203.0.113.9")));
     }
 }

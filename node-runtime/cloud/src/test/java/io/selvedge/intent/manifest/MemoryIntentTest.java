@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.MemoryIntent;
+import io.selvedge.intent.MemoryIntentSource;
 
 class MemoryIntentTest extends IntentSourceContract {
-    private final MemoryIntent memory = new MemoryIntent();
+    private final MemoryIntentSource memory = new MemoryIntentSource();
 
     @Override
     protected IntentSource source(int edges) {
@@ -17,17 +17,17 @@ class MemoryIntentTest extends IntentSourceContract {
 
     @Override
     protected void change(int edges) {
-        memory.publish(ManifestReader.read("memory", IntentTexts.fabricOf(edges)));
+        memory.publish(ManifestReader.read("memory", SampleManifests.fabricOf(edges)));
     }
 
     @Override
     protected void add(String manifests) {
         memory.publish(
-                ManifestReader.read("memory", IntentTexts.fabricOf(1) + "---\n" + manifests));
+                ManifestReader.read("memory", SampleManifests.fabricOf(1) + "---\n" + manifests));
     }
 
     @Override
-    protected void spoil() {
-        memory.publish(new Declared.Unreadable("injected failure"));
+    protected void makeUnreadable() {
+        memory.publish(new DeclaredObjects.Unreadable("injected failure"));
     }
 }

@@ -5,19 +5,17 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.Declared;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests reading Nodes in parsed form without line numbers, as an API server provides them.
- */
+/** Tests reading Nodes in parsed form without line numbers, as an API server provides them. */
 class NodeManifestTest {
     @Test
-    void fabEdgesSubnetsCountBeforeThePodCidrOfKubernetes() {
+    void prefersFabEdgeSubnetsAnnotationOverPodCidr() {
         var node =
                 read("10.244.1.0/24", Map.of("fabedge.io/subnets", "10.233.4.0/24, fd00:4::/64"));
 
@@ -30,7 +28,7 @@ class NodeManifestTest {
     }
 
     @Test
-    void errorsNameFieldsWithoutLines() {
+    void errorsIncludeFieldButNoLineNumber() {
         assertThat(read("10.244.1.0/33", Map.of()).rejections())
                 .singleElement()
                 .extracting(rejection -> rejection.error().toString())
@@ -38,7 +36,7 @@ class NodeManifestTest {
                 .startsWith("nodes/edge1: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length");
     }
 
-    private static Declared.Whole read(String podCidr, Map<String, String> annotations) {
+    private static DeclaredObjects.Snapshot read(String podCidr, Map<String, String> annotations) {
         return ManifestReader.read(
                 "nodes/edge1",
                 Map.of(

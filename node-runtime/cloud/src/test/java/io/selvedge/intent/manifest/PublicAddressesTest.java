@@ -9,12 +9,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests parsing public addresses with ports, and formatting them for the last good copy of the manifests.
+ * Tests parsing public addresses with ports, and formatting them for the last good copy of the
+ * manifests.
  */
 class PublicAddressesTest {
     @ParameterizedTest
     @CsvSource({"connectorPort: 4567, 0", "connectorTCPPort: 443, 1", "connectorWorkers: true, 1"})
-    void connectorsBehindOneAddressHaveNoOtherPortsThanTheirOwn(String setting, int refused) {
+    void rejectsExtraPortsWhenConnectorsShareAnAddress(String setting, int rejections) {
         var fabric =
                 """
                 apiVersion: selvedge.io/v1alpha1
@@ -31,7 +32,7 @@ class PublicAddressesTest {
                         .formatted(setting);
 
         assertThat(ManifestReader.read("a.yaml", fabric).rejections())
-                .hasSize(refused)
+                .hasSize(rejections)
                 .allMatch(each -> each.error().problem().contains("shares an address with cloud1"));
     }
 
@@ -45,7 +46,7 @@ class PublicAddressesTest {
                 "10.99.2.2:500                          | 10.99.2.2:500                        | 0",
                 "10.99.2.2:500, 2001:db8::2:4501        | 10.99.2.2 2001:db8:0:0:0:0:2:4501    | 0"
             })
-    void aNodeHasOnePort(String written, String kept, int leftOut) {
+    void keepsOnlyAddressesWithTheSamePort(String written, String expected, int rejections) {
         var read =
                 ManifestReader.read(
                         "a.yaml",
@@ -60,7 +61,7 @@ class PublicAddressesTest {
                                         declared.publicHosts(),
                                         node.publicPort())
                                 .texts())
-                .containsExactly(kept.split(" "));
-        assertThat(read.rejections()).hasSize(leftOut);
+                .containsExactly(expected.split(" "));
+        assertThat(read.rejections()).hasSize(rejections);
     }
 }

@@ -8,10 +8,10 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.MemoryAuthority;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.MemoryEntities;
-import io.selvedge.authority.Enrolment;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.authority.Enrollment;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.model.Cidr;
@@ -29,11 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Checks that the address ranges of the Fabric, of other clusters and of Calico cannot overlap.
- */
+/** Checks that the address ranges of the Fabric, of other clusters and of Calico cannot overlap. */
 class RangeCheckTest {
-    private LastGood last = LastGood.NOTHING;
+    private LastGoodObjects last = LastGoodObjects.EMPTY;
     private IntentResult.@Nullable Loaded loaded;
 
     private static String cluster(String name, String cidrs) {
@@ -76,7 +74,7 @@ class RangeCheckTest {
                   podPools: [{ cidr: 10.244.128.0/17, maskSize: 24 }]
                   connectors:\
                 """;
-        return IntentTexts.fabricOf(2).replace("  connectors:", more);
+        return SampleManifests.fabricOf(2).replace("  connectors:", more);
     }
 
     @ParameterizedTest
@@ -89,7 +87,7 @@ class RangeCheckTest {
                     100.71.8.0/24  | 100.71.8.0/24 overlaps 100.71.0.0/16 of Fabric beijing, at all.yaml:3
                     10.50.0.0/17   | 10.50.0.0/17 overlaps 10.50.0.0/16 of Cluster shanghai, at all.yaml:
                     """)
-    void anotherClusterHasRangesOfItsOwn(String cidr, String error) {
+    void rejectsClusterWithOverlappingCidr(String cidr, String error) {
         var clusters = cluster("shanghai", "10.50.0.0/16, 10.50.3.0/24");
 
         assertThat(assemble(fabric() + clusters + cluster("tianjin", "10.60.0.0/16, " + cidr)))
@@ -99,13 +97,13 @@ class RangeCheckTest {
     }
 
     @Test
-    void fabEdgeListsTheOwnClusterToo() {
+    void acceptsClusterObjectOfLocalCluster() {
         assertThat(assemble(fabric() + cluster("beijing", "10.244.0.0/16, 10.96.0.0/16")))
                 .isEmpty();
     }
 
     @Test
-    void theFabricCannotGrowIntoAnother() {
+    void rejectsFabricCidrThatGrowsIntoAnotherCluster() {
         assertThat(assemble(fabric() + cluster("tianjin", "10.245.0.0/16"))).isEmpty();
 
         var grown = fabric().replace("[10.244.0.0/16]", "[10.244.0.0/15]");
@@ -117,42 +115,44 @@ class RangeCheckTest {
     }
 
     @Test
-    void calicoGivesNobodyWhatTheFabricGives() {
+    void rejectsEnabledCalicoPoolOverlappingPodPool() {
         assertThat(assemble(fabric() + pool("10.244.0.0/16", false)))
                 .singleElement()
                 .asString()
                 .contains("10.244.0.0/16 overlaps 10.244.128.0/17 of Fabric beijing");
-        last = LastGood.NOTHING;
+        last = LastGoodObjects.EMPTY;
         assertThat(assemble(fabric() + pool("10.244.0.0/16", true))).isEmpty();
         assertThat(assemble(fabric() + pool("10.244.0.0/17", false))).isEmpty();
     }
 
     @Test
-    void aCloudNodeWithoutAPodCidrHasTheBlocksThatCalicoGaveIt() {
+    void usesCalicoBlocksForCloudNodeWithoutPodCidr() {
         var calico = calico() + block("10.244.5.0/26", "node0");
 
         assertThat(assemble(calico + block("10.244.7.64/26", "node0"))).isEmpty();
         assertThat(blocks("node0")).isEqualTo("[10.244.5.0/26, 10.244.7.64/26]");
         assertThat(assemble(calico())).isEmpty();
-        assertThat(blocks("node0")).as("blocks after Calico has released the last block").isEqualTo("[]");
+        assertThat(blocks("node0"))
+                .as("blocks after Calico has released the last block")
+                .isEqualTo("[]");
     }
 
     @Test
-    void blocksCountBeforeThePodCidrThatCalicoDoesNotHeed() {
+    void prefersCalicoBlocksOverPodCidr() {
         assertThat(assemble(fabric() + block("10.244.0.64/26", "node0"))).isEmpty();
 
         assertThat(blocks("node0")).isEqualTo("[10.244.0.64/26]");
     }
 
     @Test
-    void nobodyIsGrantedWhatCalicoGivesOut() throws Exception {
+    void doesNotGrantRangesThatCalicoAllocates() throws Exception {
         assertThat(assemble(fabric() + block("10.244.0.64/26", "node0"))).isEmpty();
         var random = new SecureRandom();
         var own = RecordKeys.generate(random);
         var authority =
                 new MemoryAuthority(
                         "beijing", new RecordSigner(own.privateKey(), own.recordKey()), random);
-        var feed = new IntentReconciler(new MemoryEntities(authority), "beijing", random);
+        var reconciler = new IntentReconciler(new MemoryEntities(authority), "beijing", random);
         var keys = new TreeMap<String, NodeKeys>();
         for (var node : List.of("node0", "node1")) {
             keys.put(
@@ -163,13 +163,13 @@ class RangeCheckTest {
         }
 
         assertThat(
-                        feed.fulfil(
-                                new IntentReconciler.Wish(
+                        reconciler.reconcile(
+                                new IntentReconciler.DesiredState(
                                         Objects.requireNonNull(loaded).intent(),
                                         keys,
                                         new TreeSet<>())))
                 .anyMatch(problem -> problem.startsWith("node node0 is granted nothing"));
-        assertThat(new Enrolment.Result.Enrolled(feed.published(), List.of()).grants())
+        assertThat(new Enrollment.Result.Enrolled(reconciler.published(), List.of()).grants())
                 .extracting(NodeGrant::name)
                 .containsExactly("node1");
     }
@@ -180,7 +180,7 @@ class RangeCheckTest {
         "100.71.0.0/24, Fabric beijing",
         "10.50.0.0/24, Cluster shanghai"
     })
-    void servicesHaveNobodysAddresses(String cidr, String owner) {
+    void rejectsServiceCidrOverlappingOtherRanges(String cidr, String owner) {
         var before =
                 fabric()
                         + cluster("shanghai", "10.50.0.0/16")
@@ -209,7 +209,7 @@ class RangeCheckTest {
      * Dropping the node together with its range would remove a node whose manifest did not change.
      */
     @Test
-    void ofABlockThatIsInTheWayNoNodeEnds() {
+    void keepsNodesWhenCalicoBlockConflicts() {
         var before = calico() + block("10.244.5.0/26", "node0");
         assertThat(assemble(before)).isEmpty();
 
@@ -220,11 +220,13 @@ class RangeCheckTest {
         assertThat(last.objects()).containsKeys("Node node0", "Node node1");
 
         assertThat(assemble(calico().replace(pool("10.244.0.0/17", false), ""))).hasSize(1);
-        assertThat(last.objects()).as("accepted objects after Calico is removed").containsKey("Node node0");
+        assertThat(last.objects())
+                .as("accepted objects after Calico is removed")
+                .containsKey("Node node0");
     }
 
     @Test
-    void anEdgeCannotMoveIntoABlock() {
+    void rejectsEdgePodCidrOverlappingCalicoBlock() {
         var before = calico() + block("10.244.5.0/26", "node0");
         assertThat(assemble(before)).isEmpty();
 
@@ -235,14 +237,15 @@ class RangeCheckTest {
     }
 
     @Test
-    void whatTheAuthorityChoseForItsNodesIsNobodyElses() {
-        assertThat(assemble(IntentTexts.fabricOf(2) + cluster("tianjin", "100.64.0.0/12")))
+    void detectsOverlapWithFabricCidrChosenByAuthority() {
+        assertThat(assemble(SampleManifests.fabricOf(2) + cluster("tianjin", "100.64.0.0/12")))
                 .isEmpty();
-        var others = new ReservedCidrs(last);
+        var reserved = new ReservedCidrs(last);
 
-        assertThat(others.and(new TreeSet<>())).containsExactly(Cidr.parse("100.64.0.0/12"));
-        assertThat(others.overlapping(Cidr.parse("100.99.0.0/16"))).isEmpty();
-        assertThat(others.overlapping(Cidr.parse("100.71.0.0/16")))
+        assertThat(reserved.withRoutes(new TreeSet<>()))
+                .containsExactly(Cidr.parse("100.64.0.0/12"));
+        assertThat(reserved.overlapping(Cidr.parse("100.99.0.0/16"))).isEmpty();
+        assertThat(reserved.overlapping(Cidr.parse("100.71.0.0/16")))
                 .singleElement()
                 .asString()
                 .contains("100.64.0.0/12 overlaps 100.71.0.0/16");
@@ -254,11 +257,12 @@ class RangeCheckTest {
     }
 
     /**
-     * Assembles the manifests, stores the accepted objects as the last good state, and returns the errors.
+     * Assembles the manifests, stores the accepted objects as the last good state, and returns the
+     * errors.
      */
     private List<ManifestError> assemble(String text) {
         var reading =
-                IntentAssembly.assemble("intent", ManifestReader.read("all.yaml", text), last);
+                IntentAssembler.assemble("intent", ManifestReader.read("all.yaml", text), last);
         loaded = (IntentResult.Loaded) reading;
         last = loaded.good();
         return loaded.errors();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.selvedge.intent.Declaration;
-import io.selvedge.intent.IntentAssembly;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGood;
+import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
@@ -27,7 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests assembling services from Service and EndpointSlice manifests in the form that Kubernetes prints.
+ * Tests assembling services from Service and EndpointSlice manifests in the form that Kubernetes
+ * prints.
  */
 class ServiceIntentTest {
     private static final String SERVICE =
@@ -68,7 +69,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void aServiceHasAllThatItsSlicesSay() {
+    void mergesEndpointsOfAllSlices() {
         var loaded =
                 loaded(
                         SERVICE,
@@ -113,12 +114,13 @@ class ServiceIntentTest {
                         pod -> String.valueOf(pod.address()),
                         ServiceSpec.Pod::traits)
                 .containsExactly(
-                        tuple("", "1.2.3.4", ServiceSpec.Traits.PLAIN),
-                        tuple("till-a", "10.244.1.7", ServiceSpec.Traits.PLAIN),
+                        tuple("", "1.2.3.4", ServiceSpec.Traits.DEFAULT),
+                        tuple("till-a", "10.244.1.7", ServiceSpec.Traits.DEFAULT),
                         tuple(
                                 "till-b",
                                 "10.244.1.7",
-                                ServiceSpec.Traits.PLAIN.in(ServiceSpec.Condition.UNREADY)),
+                                ServiceSpec.Traits.DEFAULT.withCondition(
+                                        ServiceSpec.Condition.UNREADY)),
                         tuple(
                                 "",
                                 "10.244.2.7",
@@ -132,7 +134,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void eachPodIsReachedWhereItListens() {
+    void usesTargetPortOfEachPodsSlice() {
         var without =
                 slice("till-3", 8080, pod("portless", "node2", true))
                         .replace("{ name: http, port: 8080, protocol: TCP }, ", "");
@@ -164,7 +166,7 @@ class ServiceIntentTest {
         "PreferClose, [], [a]",
         "example.org/Later, [], []"
     })
-    void whereNoControllerGivesHintsTheyAreAsItWould(
+    void derivesMissingHintsFromTrafficDistribution(
             String distribution, String nodes, String zones) {
         var loaded =
                 loaded(
@@ -182,7 +184,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAsTheSame() {
+    void serviceSurvivesWriteAndReadRoundTrip() {
         var text =
                 SERVICE.replace(
                                         "labels: { app: till }",
@@ -211,7 +213,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void aServiceWithoutAnAddressIsKnownByItsName() {
+    void acceptsExternalNameAndHeadlessServices() {
         var name =
                 SERVICE.replace(
                         "type: NodePort", "type: ExternalName\n  externalName: db.example.org");
@@ -226,14 +228,14 @@ class ServiceIntentTest {
         "sessionAffinity: ClientIP, sessionAffinity: clientip, is no affinity",
         "type: NodePort, type: ClusterIP, a Service of type ClusterIP has none"
     })
-    void whatKubernetesRefusesIsRefused(String right, String wrong, String problem) {
+    void rejectsInvalidAffinityAndNodePortOnClusterIp(String right, String wrong, String problem) {
         assertThat(loaded(SERVICE.replace(right, wrong)).errors())
                 .extracting(ManifestError::problem)
                 .containsExactly(problem);
     }
 
     @Test
-    void twoServicesHaveNoNodePortInCommon() {
+    void rejectsDuplicateNodePort() {
         var loaded =
                 loaded(
                         SERVICE,
@@ -256,7 +258,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void twoServicesHaveNoAddressInCommon() {
+    void rejectsDuplicateClusterIp() {
         var loaded =
                 loaded(
                         SERVICE,
@@ -271,7 +273,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void oneErrorTellsOfAllThatNoServiceCidrHolds() {
+    void reportsOneErrorForAllServicesOutsideServiceCidrs() {
         var other = SERVICE.replace("10.96.0.5", "10.97.0.6");
         var loaded =
                 loaded(
@@ -288,7 +290,7 @@ class ServiceIntentTest {
     }
 
     @Test
-    void aServiceLosesOnlyTheAddressThatNoServiceCidrHolds() {
+    void dropsOnlyTheClusterIpOutsideServiceCidrs() {
         var loaded = loaded(SERVICE.replace("[10.96.0.5]", "[10.96.0.5, 'fd00:96::5']"));
 
         assertThat(loaded.intent().services().values())
@@ -315,7 +317,7 @@ class ServiceIntentTest {
                     labels: { app: till }    | annotations: { selvedge.io/nearest: rack } | 'rack' is no step of nearness
                     timeoutSeconds: 60       | timeoutSeconds: -1                 | write a number from 1 to 86400
                     """)
-    void whatNoApiServerWouldTakeIsRefused(String old, String now, String error) {
+    void rejectsServiceWithInvalidField(String old, String now, String error) {
         assertThat(SERVICE).contains(old);
         var read = ManifestReader.read("a.yaml", SERVICE.replace(old, now));
 
@@ -330,42 +332,42 @@ class ServiceIntentTest {
 
     @ParameterizedTest
     @CsvSource({"till-a, till-b", "zone: a, zone: b", "30080, 30081"})
-    void whatIsRememberedOfAServiceHidesNoChange(String old, String now) {
+    void reusesCachedServiceOnlyWhileUnchanged(String old, String now) {
         var text =
                 String.join(
                         "---\n",
-                        IntentTexts.fabricOf(2)
+                        SampleManifests.fabricOf(2)
                                 .replace(
                                         "edge: \"\"", "edge: \"\", topology.kubernetes.io/zone: a"),
                         SERVICE,
                         slice("till-1", 8080, pod("till-a", "node1", true)));
-        BiFunction<String, IntentAssembly.Memory, Object> till =
+        BiFunction<String, IntentAssembler.Cache, Object> till =
                 (all, memory) ->
                         ((IntentResult.Loaded)
-                                        IntentAssembly.assemble(
+                                        IntentAssembler.assemble(
                                                 "intent",
                                                 ManifestReader.read("all.yaml", all),
-                                                LastGood.NOTHING,
+                                                LastGoodObjects.EMPTY,
                                                 memory))
                                 .intent()
                                 .services()
                                 .firstEntry()
                                 .getValue();
-        var memory = new IntentAssembly.Memory();
+        var memory = new IntentAssembler.Cache();
         var before = till.apply(text, memory);
         var changed = text.replace(old, now);
 
         assertThat(till.apply(text, memory)).isSameAs(before);
         assertThat(till.apply(changed, memory))
                 .isNotEqualTo(before)
-                .isEqualTo(till.apply(changed, new IntentAssembly.Memory()));
+                .isEqualTo(till.apply(changed, new IntentAssembler.Cache()));
     }
 
     private static IntentResult.Loaded loaded(String... more) {
-        var text = IntentTexts.fabricOf(2) + "---\n" + String.join("---\n", more);
+        var text = SampleManifests.fabricOf(2) + "---\n" + String.join("---\n", more);
         var reading =
-                IntentAssembly.assemble(
-                        "intent", ManifestReader.read("all.yaml", text), LastGood.NOTHING);
+                IntentAssembler.assemble(
+                        "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
         assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
         return (IntentResult.Loaded) reading;
     }

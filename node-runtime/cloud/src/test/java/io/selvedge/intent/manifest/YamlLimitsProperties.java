@@ -13,33 +13,34 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Checks that malformed or hostile YAML causes only an error message, and never a crash or excessive resource use.
+ * Checks that malformed or hostile YAML causes only an error message, and never a crash or
+ * excessive resource use.
  */
 class YamlLimitsProperties {
-    private static final String PIECES = "[]{}:,-#&*!|>'\"%@`?~ \n\t\\\u0000\u00e90aA";
+    private static final String MUTATION_CHARS = "[]{}:,-#&*!|>'\"%@`?~ \n\t\\\u0000\u00e90aA";
 
     @Example
-    void nestingHasALimit() {
-        int most = BoundedParser.DEPTH_MAX;
+    void limitsNestingDepth() {
+        int atLimit = BoundedParser.DEPTH_MAX;
 
-        assertThat(error("[".repeat(most) + "]".repeat(most))).contains("must be a mapping");
-        assertThat(error("[".repeat(most + 1) + "]".repeat(most + 1)))
+        assertThat(error("[".repeat(atLimit) + "]".repeat(atLimit))).contains("must be a mapping");
+        assertThat(error("[".repeat(atLimit + 1) + "]".repeat(atLimit + 1)))
                 .contains("a.yaml:1:65: is nested deeper than 64");
     }
 
     @Example
-    void theValuesOfADocumentHaveALimitWithThoseThatAliasesRepeat() {
-        var most = "[" + "a,".repeat(BoundedParser.NODES_MAX - 1) + "]\n";
-        var many = "x0: &x0 [" + "a,".repeat(300) + "]\nx1: [" + "*x0,".repeat(700) + "]\n";
+    void limitsValueCountIncludingExpandedAliases() {
+        var atLimit = "[" + "a,".repeat(BoundedParser.NODES_MAX - 1) + "]\n";
+        var withAliases = "x0: &x0 [" + "a,".repeat(300) + "]\nx1: [" + "*x0,".repeat(700) + "]\n";
 
-        assertThat(error(most + "---\n[a]")).contains("must be a mapping");
-        assertThat(error(most.replace("]", "a]"))).contains("has more than 200000 values");
-        assertThat(error(many)).contains("has more than 200000 values");
+        assertThat(error(atLimit + "---\n[a]")).contains("must be a mapping");
+        assertThat(error(atLimit.replace("]", "a]"))).contains("has more than 200000 values");
+        assertThat(error(withAliases)).contains("has more than 200000 values");
         assertThat(error("x: &x [*x]")).contains("contains itself by the alias *x");
     }
 
     @Example
-    void aLongWordTakesNoMinutes() {
+    void parsesVeryLongScalarQuickly() {
         var text = "x: " + "a".repeat(YamlField.LENGTH_MAX);
 
         assertThat(assertTimeout(Duration.ofSeconds(20), () -> error(text)))
@@ -47,17 +48,18 @@ class YamlLimitsProperties {
     }
 
     @Example
-    void anErrorIsShorterThanWhatItTellsOf() {
+    void truncatesLongValueInErrorMessage() {
         assertThat(error("apiVersion: v1\nkind: " + "x".repeat(100_000))).hasSizeLessThan(600);
     }
 
     @Property(tries = 2_000)
-    void whateverSomebodyTypesIsReadOrRefused(@ForAll long seed) {
+    void acceptsOrRejectsRandomlyEditedManifests(@ForAll long seed) {
         var random = new Random(seed);
-        var text = new StringBuilder(IntentTexts.fabricOf(2));
+        var text = new StringBuilder(SampleManifests.fabricOf(2));
         for (int edit = random.nextInt(8); edit >= 0; edit--) {
             int at = random.nextInt(text.length());
-            var piece = String.valueOf(PIECES.charAt(random.nextInt(PIECES.length())));
+            var piece =
+                    String.valueOf(MUTATION_CHARS.charAt(random.nextInt(MUTATION_CHARS.length())));
             switch (random.nextInt(3)) {
                 case 0 -> text.insert(at, piece.repeat(1 + random.nextInt(3)));
                 case 1 -> text.replace(at, Math.min(text.length(), at + 1), piece);

@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how the operator classifies a node's health to decide whether its agent pod can be replaced.
+ * Tests how the operator classifies a node's health to decide whether its agent pod can be
+ * replaced.
  */
 class OperatorTest {
 
@@ -26,25 +27,31 @@ class OperatorTest {
         "true, 2, on, AILS",
         "true, 1, off gone, CARRIES_TO_LIVING"
     })
-    void byItsPeers(
-            boolean connector, int carrying, String silent, AgentRollingUpdate.Word expected) {
-        var off = new NodePollResult.Told(false, false, 0, Set.of(), true);
+    void classifiesNodeByHealthOfItsPeers(
+            boolean connector,
+            int healthyTunnels,
+            String unresponsivePeers,
+            AgentRollingUpdate.NodeHealth expected) {
+        var off = new NodePollResult.NodeReport(false, false, 0, Set.of(), true);
         var all =
                 Map.of(
                         "it",
-                        new NodePollResult.Told(
+                        new NodePollResult.NodeReport(
                                 true,
                                 true,
-                                carrying,
-                                silent.isEmpty() ? Set.of() : Set.of(silent.split(" ")),
+                                healthyTunnels,
+                                unresponsivePeers.isEmpty()
+                                        ? Set.of()
+                                        : Set.of(unresponsivePeers.split(" ")),
                                 true),
                         "on",
-                        new NodePollResult.Told(true, true, 1, Set.of(), true),
+                        new NodePollResult.NodeReport(true, true, 1, Set.of(), true),
                         "off",
                         off,
                         "gone",
                         off);
-        assertThat(Operator.word("it", connector, all)).isEqualTo(expected);
-        assertThat(Operator.word("off", connector, all)).isEqualTo(AgentRollingUpdate.Word.NONE);
+        assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
+        assertThat(Operator.health("off", connector, all))
+                .isEqualTo(AgentRollingUpdate.NodeHealth.UNRESPONSIVE);
     }
 }

@@ -25,20 +25,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests writing object status to an API server that returns errors.
- */
+/** Tests writing object status to an API server that returns errors. */
 class KubernetesStatusTest {
-    private static final byte[] SAID =
+    private static final byte[] RESPONSE_BODY =
             """
             {"apiVersion": "v1", "kind": "Status", "metadata": {}, "message": "slow down"}
             """
                     .getBytes(StandardCharsets.UTF_8);
 
-    private final AtomicInteger asked = new AtomicInteger();
-    private final Set<String> askedFor = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger answer = new AtomicInteger(429);
-    @TempDir private Path folder = Path.of("");
+    private final AtomicInteger requestCount = new AtomicInteger();
+    private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger statusCode = new AtomicInteger(429);
+    @TempDir private Path directory = Path.of("");
 
     private HttpServer server() throws IOException {
         var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -47,11 +45,11 @@ class KubernetesStatusTest {
                 "/",
                 exchange -> {
                     try (exchange) {
-                        asked.incrementAndGet();
-                        askedFor.add(exchange.getRequestURI().getPath());
+                        requestCount.incrementAndGet();
+                        requestedPaths.add(exchange.getRequestURI().getPath());
                         exchange.getRequestBody().readAllBytes();
-                        exchange.sendResponseHeaders(answer.get(), SAID.length);
-                        exchange.getResponseBody().write(SAID);
+                        exchange.sendResponseHeaders(statusCode.get(), RESPONSE_BODY.length);
+                        exchange.getResponseBody().write(RESPONSE_BODY);
                     }
                 });
         server.start();
@@ -59,22 +57,22 @@ class KubernetesStatusTest {
     }
 
     @Test
-    void whoRefusesIsNamedAndAskedEverMoreSeldom() throws IOException {
+    void reportsErrorAndBacksOffWhenServerRejectsWrites() throws IOException {
         var server = server();
         var nodes = new KubernetesStatus.Nodes(_ -> "{\"status\":503}", Map::of);
         try (var status = KubernetesStatus.start(access(server.getAddress().getPort()), nodes)) {
-            var fabric = new ToldFabric();
-            status.saw(
+            var fabric = new FakeReportingFabric();
+            status.onUpdate(
                     IntentKind.COMMUNITY, named("line-1"), fabric.declaredBy("communities/line-1"));
-            status.writes(true);
-            status.wants(fabric.declared(), fabric.reading());
+            status.leader(true);
+            status.updateIntent(fabric.declared(), fabric.assemble());
 
-            await().atMost(Duration.ofSeconds(40)).until(() -> status.trouble().isPresent());
-            assertThat(status.trouble().orElseThrow()).endsWith("may be old: slow down");
-            assertThat(asked).hasValue(3);
-            answer.set(200);
-            await().atMost(Duration.ofSeconds(40)).until(() -> status.trouble().isEmpty());
-            assertThat(asked).hasValue(4);
+            await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isPresent());
+            assertThat(status.lastError().orElseThrow()).endsWith("may be old: slow down");
+            assertThat(requestCount).hasValue(3);
+            statusCode.set(200);
+            await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isEmpty());
+            assertThat(requestCount).hasValue(4);
         } finally {
             server.stop(0);
         }
@@ -84,19 +82,19 @@ class KubernetesStatusTest {
      * An object may reject every status update, for example if its resource definition is outdated.
      */
     @Test
-    void anObjectThatIsRefusedKeepsNoOtherWaiting() throws IOException {
-        answer.set(422);
+    void rejectedObjectDoesNotBlockOtherObjects() throws IOException {
+        statusCode.set(422);
         var server = server();
         var nodes = new KubernetesStatus.Nodes(_ -> "{\"status\":503}", Map::of);
         try (var status = KubernetesStatus.start(access(server.getAddress().getPort()), nodes)) {
-            var fabric = new ToldFabric();
+            var fabric = new FakeReportingFabric();
             for (var name : List.of("line-1", "line-2", "line-3")) {
-                status.saw(
+                status.onUpdate(
                         IntentKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
             }
-            status.writes(true);
-            status.wants(fabric.declared(), fabric.reading());
-            await().atMost(Duration.ofSeconds(40)).until(() -> askedFor.size() == 3);
+            status.leader(true);
+            status.updateIntent(fabric.declared(), fabric.assemble());
+            await().atMost(Duration.ofSeconds(40)).until(() -> requestedPaths.size() == 3);
         } finally {
             server.stop(0);
         }
@@ -111,7 +109,7 @@ class KubernetesStatusTest {
     private ApiAccess access(int port) throws IOException {
         return new ApiAccess(
                 Files.writeString(
-                        folder.resolve("kubeconfig"),
+                        directory.resolve("kubeconfig"),
                         """
                         apiVersion: v1
                         kind: Config

@@ -4,82 +4,81 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.kube.status.StatusCondition.Truth;
+import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests computing the status conditions of Kubernetes objects from the reports of nodes.
- */
+/** Tests computing the status conditions of Kubernetes objects from the reports of nodes. */
 class StatusCalculatorTest {
     private static final String LINE = "communities/line-1";
 
-    private final ToldFabric fabric = new ToldFabric();
+    private final FakeReportingFabric fabric = new FakeReportingFabric();
 
     @Test
-    void allIsWellWhenEachNodeSaysSo() {
-        assertThat(fabric.carries(LINE).truth()).isEqualTo(Truth.TRUE);
-        assertThat(fabric.carries(LINE).tunnels()).isEqualTo(new TunnelCount(6, 6));
-        assertThat(fabric.carries("fabrics/beijing").truth()).isEqualTo(Truth.TRUE);
-        assertThat(fabric.find("nodes/node1")).containsOnlyKeys(ConditionType.CARRIES);
+    void isReadyWhenAllNodesReportHealthyTunnels() {
+        assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.TRUE);
+        assertThat(fabric.readyCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 6));
+        assertThat(fabric.readyCondition("fabrics/beijing").status()).isEqualTo(Status.TRUE);
+        assertThat(fabric.conditions("nodes/node1")).containsOnlyKeys(ConditionType.READY);
     }
 
     @Test
-    void aTunnelThatOneEndMissesDoesNotCarry() {
-        fabric.tell("node1", 3, "node2");
-        assertThat(fabric.carries(LINE).tunnels()).isEqualTo(new TunnelCount(6, 5));
-        assertThat(fabric.carries(LINE).message()).contains("between node1 and node2;");
-        assertThat(fabric.carries("nodes/node1").truth()).isEqualTo(Truth.FALSE);
-        assertThat(fabric.carries("nodes/node3").truth()).isEqualTo(Truth.TRUE);
+    void tunnelIsUnhealthyWhenOneEndReportsItDown() {
+        fabric.report("node1", 3, "node2");
+        assertThat(fabric.readyCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 5));
+        assertThat(fabric.readyCondition(LINE).message()).contains("between node1 and node2;");
+        assertThat(fabric.readyCondition("nodes/node1").status()).isEqualTo(Status.FALSE);
+        assertThat(fabric.readyCondition("nodes/node3").status()).isEqualTo(Status.TRUE);
     }
 
     @Test
-    void whoTellsNothingIsUnknown() {
-        fabric.silence("node3");
-        assertThat(fabric.carries(LINE).truth()).isEqualTo(Truth.UNKNOWN);
-        assertThat(fabric.carries(LINE).tunnels()).isEqualTo(new TunnelCount(6, 3));
-        assertThat(fabric.carries("nodes/node3").truth()).isEqualTo(Truth.UNKNOWN);
-        assertThat(fabric.carries("fabrics/beijing").truth()).isEqualTo(Truth.UNKNOWN);
+    void isUnknownWhenNodeIsUnresponsive() {
+        fabric.makeUnresponsive("node3");
+        assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.UNKNOWN);
+        assertThat(fabric.readyCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 3));
+        assertThat(fabric.readyCondition("nodes/node3").status()).isEqualTo(Status.UNKNOWN);
+        assertThat(fabric.readyCondition("fabrics/beijing").status()).isEqualTo(Status.UNKNOWN);
     }
 
     /**
-     * A host that is powered off affects the status of its own Node, but not of the Nodes that had tunnels to it.
+     * A host that is powered off affects the status of its own Node, but not of the Nodes that had
+     * tunnels to it.
      */
     @Test
-    void whoIsOffIsNoFaultOfOthers() {
-        fabric.silence("node3");
-        fabric.tell("node0", 3, "node3");
-        fabric.tell("node1", 3, "node3");
-        assertThat(fabric.carries("nodes/node1").truth()).isEqualTo(Truth.TRUE);
-        assertThat(fabric.carries(LINE).truth()).isEqualTo(Truth.FALSE);
-        assertThat(fabric.carries(LINE).message())
+    void offlineNodeDoesNotMakeItsPeersUnready() {
+        fabric.makeUnresponsive("node3");
+        fabric.report("node0", 3, "node3");
+        fabric.report("node1", 3, "node3");
+        assertThat(fabric.readyCondition("nodes/node1").status()).isEqualTo(Status.TRUE);
+        assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.FALSE);
+        assertThat(fabric.readyCondition(LINE).message())
                 .contains("node1 and node3, node3 and the connectors");
     }
 
     @Test
-    void whatNodesHaveYetToHearOfDoesNotCarryYet() {
-        fabric.believe("node0", "node1", "node2");
-        assertThat(fabric.carries(LINE).truth()).isEqualTo(Truth.UNKNOWN);
-        fabric.forget("node3");
-        assertThat(fabric.carries(LINE).reason()).isEqualTo("NotJoined");
-        assertThat(fabric.carries("nodes/node3").reason()).isEqualTo("NotJoined");
-        fabric.group("beijing.node1");
-        assertThat(fabric.carries(LINE).reason()).isEqualTo("NoTunnels");
+    void isNotReadyUntilChangeReachesAllNodes() {
+        fabric.setPropagatedMembers("node0", "node1", "node2");
+        assertThat(fabric.readyCondition(LINE).status()).isEqualTo(Status.UNKNOWN);
+        fabric.removeReport("node3");
+        assertThat(fabric.readyCondition(LINE).reason()).isEqualTo("NotJoined");
+        assertThat(fabric.readyCondition("nodes/node3").reason()).isEqualTo("NotJoined");
+        fabric.declareMembers("beijing.node1");
+        assertThat(fabric.readyCondition(LINE).reason()).isEqualTo("NoTunnels");
     }
 
     @Test
-    void whenNobodyCanBeAskedNothingIsKnown() {
-        var blind = new StatusCalculator(fabric.wanted(), Set.of(), null);
-        assertThat(blind.of(fabric.object(LINE, Map.of())).get(ConditionType.CARRIES))
-                .extracting(finding -> Objects.requireNonNull(finding).truth())
-                .isEqualTo(Truth.UNKNOWN);
+    void isUnknownWhenNodesCannotBePolled() {
+        var withoutPoll = new StatusCalculator(fabric.desired(), Set.of(), null);
+        assertThat(withoutPoll.of(fabric.object(LINE, Map.of())).get(ConditionType.READY))
+                .extracting(condition -> Objects.requireNonNull(condition).status())
+                .isEqualTo(Status.UNKNOWN);
     }
 
     @Test
-    void aConflictIsSaidOfTheOneThatIsRefused() {
+    void reportsConflictOnlyOnRejectedObject() {
         fabric.add(
                 "nodes/node4",
                 """
@@ -88,20 +87,21 @@ class StatusCalculatorTest {
                 metadata: { name: node4, labels: { node-role.kubernetes.io/edge: "" } }
                 spec: { podCIDRs: [10.244.1.0/24] }
                 """);
-        var refused =
-                Objects.requireNonNull(fabric.find("nodes/node4").get(ConditionType.ACCEPTED));
-        assertThat(refused.truth()).isEqualTo(Truth.FALSE);
-        assertThat(refused.message())
+        var rejected =
+                Objects.requireNonNull(
+                        fabric.conditions("nodes/node4").get(ConditionType.ACCEPTED));
+        assertThat(rejected.status()).isEqualTo(Status.FALSE);
+        assertThat(rejected.message())
                 .startsWith("spec.podCIDRs[0]: 10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1");
-        assertThat(fabric.find("nodes/node1")).doesNotContainKey(ConditionType.ACCEPTED);
-        assertThat(fabric.find("fabrics/beijing").get(ConditionType.ACCEPTED))
-                .hasFieldOrPropertyWithValue("truth", Truth.TRUE);
+        assertThat(fabric.conditions("nodes/node1")).doesNotContainKey(ConditionType.ACCEPTED);
+        assertThat(fabric.conditions("fabrics/beijing").get(ConditionType.ACCEPTED))
+                .hasFieldOrPropertyWithValue("truth", Status.TRUE);
     }
 
     @Test
-    void whatWasChangedSinceIsNotJudgedByWhatItWas() {
-        var before = fabric.assessment();
-        fabric.group("beijing.node1", "beijing.node2");
+    void skipsObjectThatChangedSinceCalculation() {
+        var before = fabric.calculator();
+        fabric.declareMembers("beijing.node1", "beijing.node2");
         assertThat(before.of(fabric.object(LINE, Map.of()))).isEmpty();
     }
 }

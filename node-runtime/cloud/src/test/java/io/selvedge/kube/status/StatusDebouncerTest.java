@@ -4,7 +4,7 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.kube.status.ObservedObject.Stated;
+import io.selvedge.kube.status.ObservedObject.StoredCondition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,135 +13,133 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests when and how often status changes are written to the API server.
- */
+/** Tests when and how often status changes are written to the API server. */
 class StatusDebouncerTest {
     private static final String LINE = "communities/line-1";
 
-    private final ToldFabric fabric = new ToldFabric();
-    private final StatusDebouncer due = new StatusDebouncer();
+    private final FakeReportingFabric fabric = new FakeReportingFabric();
+    private final StatusDebouncer debouncer = new StatusDebouncer();
     private ObservedObject line = fabric.object(LINE, Map.of());
     private Instant now = Instant.parse("2026-12-20T12:00:00Z");
-    private Instant again = now;
+    private Instant nextCheck = now;
     private int written;
 
     /**
-     * Runs one debounce pass, applies the due write as an API server would, and returns the notable condition changes.
+     * Runs one debounce pass, applies the due write as an API server would, and returns the notable
+     * condition changes.
      */
-    private List<Stated> look() {
-        var found = due.of(List.of(line), fabric.assessment()::of, now, now);
-        again = found.again();
+    private List<StoredCondition> poll() {
+        var found = debouncer.dueChanges(List.of(line), fabric.calculator()::of, now, now);
+        nextCheck = found.nextCheck();
         if (found.changes().isEmpty()) {
             return List.of();
         }
         var change = found.changes().getFirst();
-        due.wrote(change, now);
+        debouncer.recordWritten(change, now);
         written++;
         line = fabric.object(LINE, change.next().status());
         assertThat(line).as("the written status is read back unchanged").isEqualTo(change.next());
-        return change.news();
+        return change.events();
     }
 
-    private void pass(Duration time) {
+    private void advance(Duration time) {
         now = now.plus(time);
     }
 
-    private Stated carries() {
-        return Objects.requireNonNull(line.said().get(ConditionType.CARRIES));
+    private StoredCondition readyCondition() {
+        return Objects.requireNonNull(line.conditions().get(ConditionType.READY));
     }
 
     @Test
-    void whatIsWellIsSaidAtOnceAndOnce() {
-        assertThat(look()).isEmpty();
-        assertThat(carries().finding().truth()).hasToString("True");
-        assertThat(carries().generation()).isEqualTo(7);
+    void writesHealthyStatusImmediatelyAndOnlyOnce() {
+        assertThat(poll()).isEmpty();
+        assertThat(readyCondition().value().status()).hasToString("True");
+        assertThat(readyCondition().generation()).isEqualTo(7);
         for (int hour = 0; hour < 10; hour++) {
-            pass(Duration.ofHours(1));
-            look();
+            advance(Duration.ofHours(1));
+            poll();
         }
         assertThat(written).isOne();
-        assertThat(again).isEqualTo(Instant.MAX);
+        assertThat(nextCheck).isEqualTo(Instant.MAX);
     }
 
     @Test
-    void whatFallsForAMomentIsNotWorthAWord() {
-        look();
-        fabric.tell("node1", 3, "node2");
-        look();
-        assertThat(again).isEqualTo(now.plusSeconds(20));
-        pass(Duration.ofSeconds(10));
-        fabric.tell("node1", 3);
-        look();
-        fabric.tell("node1", 3, "node2");
-        pass(Duration.ofSeconds(10));
-        look();
+    void ignoresBriefTunnelFailure() {
+        poll();
+        fabric.report("node1", 3, "node2");
+        poll();
+        assertThat(nextCheck).isEqualTo(now.plusSeconds(20));
+        advance(Duration.ofSeconds(10));
+        fabric.report("node1", 3);
+        poll();
+        fabric.report("node1", 3, "node2");
+        advance(Duration.ofSeconds(10));
+        poll();
         assertThat(written).isOne();
 
-        pass(Duration.ofSeconds(20));
-        assertThat(look()).extracting(Stated::since).containsExactly(now);
-        assertThat(carries().finding().truth()).hasToString("False");
+        advance(Duration.ofSeconds(20));
+        assertThat(poll()).extracting(StoredCondition::since).containsExactly(now);
+        assertThat(readyCondition().value().status()).hasToString("False");
     }
 
-    /**
-     * A cloud node cannot poll other nodes while it starts, although they may all be healthy.
-     */
+    /** A cloud node cannot poll other nodes while it starts, although they may all be healthy. */
     @Test
-    void silenceIsSaidWhenItLasts() {
-        look();
-        fabric.silence("node1");
-        look();
-        pass(Duration.ofSeconds(119));
-        look();
-        assertThat(carries().finding().truth()).hasToString("True");
-        pass(Duration.ofSeconds(1));
-        look();
-        assertThat(carries().finding().truth()).hasToString("Unknown");
+    void writesUnknownAfterNodeIsUnresponsiveForTwoMinutes() {
+        poll();
+        fabric.makeUnresponsive("node1");
+        poll();
+        advance(Duration.ofSeconds(119));
+        poll();
+        assertThat(readyCondition().value().status()).hasToString("True");
+        advance(Duration.ofSeconds(1));
+        poll();
+        assertThat(readyCondition().value().status()).hasToString("Unknown");
     }
 
     @Test
-    void whatNeverRestsIsWrittenEverSoOften() {
+    void rateLimitsWritesOfFlappingStatus() {
         for (int i = 0; i < 3600; i++) {
-            fabric.tell("node1", 3, i / 30 % 2 == 0 ? new String[0] : new String[] {"node2"});
-            look();
-            pass(Duration.ofSeconds(1));
+            fabric.report("node1", 3, i / 30 % 2 == 0 ? new String[0] : new String[] {"node2"});
+            poll();
+            advance(Duration.ofSeconds(1));
         }
         assertThat(written).isBetween(8, 17);
     }
 
     @Test
-    void aRefusalIsSaidAtOnceAndWhatCarriedGoesOn() {
-        look();
-        fabric.group(
+    void writesRejectionImmediatelyAndStaysReady() {
+        poll();
+        fabric.declareMembers(
                 "beijing.connector",
                 "beijing.node1",
                 "beijing.node2",
                 "beijing.node3",
                 "beijing.node9");
         line = fabric.object(LINE, line.status());
-        assertThat(look())
+        assertThat(poll())
                 .singleElement()
-                .extracting(stated -> stated.finding().message())
+                .extracting(condition -> condition.value().message())
                 .asString()
                 .contains("no Node is named node9");
-        assertThat(carries().finding().truth()).hasToString("True");
+        assertThat(readyCondition().value().status()).hasToString("True");
     }
 
     @Test
-    void aRefusalWaitsForSecondsHoweverManyCameBefore() {
+    void doesNotBackOffForRepeatedRejections() {
         for (int i = 0; i < 10; i++) {
-            var refusing =
+            var rejecting =
                     new StatusCalculator(
-                            fabric.wanted()
-                                    .refused(List.of("Community line-1 is wrong; confirm " + i)),
+                            fabric.desired()
+                                    .withRejections(
+                                            List.of("Community line-1 is wrong; confirm " + i)),
                             Set.of(LINE),
                             null);
-            var changes = due.of(List.of(line), refusing::of, now, now).changes();
+            var changes = debouncer.dueChanges(List.of(line), rejecting::of, now, now).changes();
 
             assertThat(changes).hasSize(1);
-            due.wrote(changes.getFirst(), now);
+            debouncer.recordWritten(changes.getFirst(), now);
             line = changes.getFirst().next();
-            pass(Duration.ofSeconds(10));
+            advance(Duration.ofSeconds(10));
         }
     }
 }

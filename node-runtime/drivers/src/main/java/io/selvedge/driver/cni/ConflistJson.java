@@ -16,13 +16,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/**
- * Converts a CNI configuration list to and from the JSON format of CNI 0.4.0.
- */
+/** Converts a CNI configuration list to and from the JSON format of CNI 0.4.0. */
 final class ConflistJson {
     private ConflistJson() {}
 
-    static String render(Conflist conflist, StickyIpam addresses) throws IOException {
+    static String render(Conflist conflist, StickyIpam ipamPlugin) throws IOException {
         // A pod gets one address from each range set, taken from the first range with a free
         // address.
         var families =
@@ -37,8 +35,8 @@ final class ConflistJson {
         // gateway addresses anyway.
         boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
-        ipam.put("type", addresses.type());
-        ipam.put("dataDir", addresses.ipamDir().toString());
+        ipam.put("type", ipamPlugin.type());
+        ipam.put("dataDir", ipamPlugin.ipamDir().toString());
         ipam.put("ranges", List.copyOf(families.values()));
         if (!gateway) {
             ipam.put(
@@ -65,15 +63,16 @@ final class ConflistJson {
                 "plugins",
                 List.of(
                         bridge,
-                        capable("portmap", "portMappings"),
-                        capable("bandwidth", "bandwidth")));
+                        pluginWithCapability("portmap", "portMappings"),
+                        pluginWithCapability("bandwidth", "bandwidth")));
         return JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(list) + "\n";
     }
 
     /**
-     * Parses a conflist. Returns empty unless the text is exactly what {@link #render} would produce.
+     * Parses a conflist. Returns empty unless the text is exactly what {@link #render} would
+     * produce.
      */
-    static Optional<Conflist> parse(String text, StickyIpam addresses) {
+    static Optional<Conflist> parse(String text, StickyIpam ipamPlugin) {
         try {
             var list = JSON.std.mapFrom(text);
             if (list != null
@@ -92,7 +91,7 @@ final class ConflistJson {
                 }
                 var name = String.valueOf(list.get("name"));
                 var read = new Conflist(name, String.valueOf(bridge.get("bridge")), mtu, cidrs);
-                return Optional.of(read).filter(each -> isOurs(each, addresses, text));
+                return Optional.of(read).filter(each -> rendersAs(each, ipamPlugin, text));
             }
         } catch (IOException | IllegalArgumentException | NoSuchElementException broken) {
             return Optional.empty();
@@ -101,27 +100,29 @@ final class ConflistJson {
     }
 
     /**
-     * Returns the host-local range for a pod CIDR, excluding the address reserved for the probe pod.
+     * Returns the host-local range for a pod CIDR, excluding the address reserved for the probe
+     * pod.
      */
     private static SequencedMap<String, Object> range(Cidr cidr) {
         var range = new LinkedHashMap<String, Object>();
         range.put("subnet", cidr.toString());
-        var probe = cidr.probe();
+        var probe = cidr.probeAddress();
         if (probe != null) {
             range.put("rangeEnd", cidr.address(cidr.index(probe) - 1).toString());
         }
         return range;
     }
 
-    private static boolean isOurs(Conflist conflist, StickyIpam addresses, String text) {
+    private static boolean rendersAs(Conflist conflist, StickyIpam ipamPlugin, String text) {
         try {
-            return render(conflist, addresses).equals(text);
+            return render(conflist, ipamPlugin).equals(text);
         } catch (IOException unprintable) {
             return false;
         }
     }
 
-    private static SequencedMap<String, Object> capable(String type, String capability) {
+    private static SequencedMap<String, Object> pluginWithCapability(
+            String type, String capability) {
         var plugin = new LinkedHashMap<String, Object>();
         plugin.put("type", type);
         plugin.put("capabilities", Map.of(capability, true));

@@ -15,57 +15,62 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Installs the IPAM plugin that gives pods the same addresses after a reboot. The plugin is a shell script that wraps the host-local plugin in the same directory.
- * @param folder the CNI plugin directory, or null if it is unknown
+ * Installs the IPAM plugin that gives pods the same addresses after a reboot. The plugin is a shell
+ * script that wraps the host-local plugin in the same directory.
+ *
+ * @param binDir the CNI plugin directory, or null if it is unknown
  * @param ipamDir the directory in which host-local stores its leases
  */
-record StickyIpam(@Nullable Path folder, Path ipamDir) {
-    static final String PLAIN = "host-local";
+record StickyIpam(@Nullable Path binDir, Path ipamDir) {
+    static final String HOST_LOCAL = "host-local";
 
-    private static final String NAME = "selvedge-ipam";
-    private static final int LENGTH_MAX = 64 * 1024;
+    private static final String SCRIPT_NAME = "selvedge-ipam";
+    private static final int MAX_SCRIPT_BYTES = 64 * 1024;
 
     /**
-     * Returns the IPAM plugin type for the conflist: the wrapper script if host-local is in the plugin directory, and plain host-local otherwise.
+     * Returns the IPAM plugin type for the conflist: the wrapper script if host-local is in the
+     * plugin directory, and plain host-local otherwise.
      */
     String type() {
-        return folder != null && Files.isExecutable(folder.resolve(PLAIN)) ? NAME : PLAIN;
+        return binDir != null && Files.isExecutable(binDir.resolve(HOST_LOCAL))
+                ? SCRIPT_NAME
+                : HOST_LOCAL;
     }
 
     /**
      * Returns whether the wrapper script is installed with the expected content, or is not needed.
      */
-    boolean stands() throws IOException {
-        return folder == null
-                || type().equals(PLAIN)
-                || (Files.isExecutable(folder.resolve(NAME))
-                        && BoundedFile.beginning(folder.resolve(NAME), LENGTH_MAX)
+    boolean isInstalled() throws IOException {
+        return binDir == null
+                || type().equals(HOST_LOCAL)
+                || (Files.isExecutable(binDir.resolve(SCRIPT_NAME))
+                        && BoundedFile.head(binDir.resolve(SCRIPT_NAME), MAX_SCRIPT_BYTES)
                                 .equals(script()));
     }
 
     void install() throws IOException {
-        if (folder != null && !stands()) {
+        if (binDir != null && !isInstalled()) {
             // Make the script executable before renaming it into place, because a pod can be
             // created at any time.
-            var made = folder.resolve("." + NAME);
-            AtomicFile.write(made, script());
-            Files.setPosixFilePermissions(made, PosixFilePermissions.fromString("rwxr-xr-x"));
-            Files.move(made, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+            var tempFile = binDir.resolve("." + SCRIPT_NAME);
+            AtomicFile.write(tempFile, script());
+            Files.setPosixFilePermissions(tempFile, PosixFilePermissions.fromString("rwxr-xr-x"));
+            Files.move(tempFile, binDir.resolve(SCRIPT_NAME), StandardCopyOption.ATOMIC_MOVE);
         }
     }
 
     void remove() throws IOException {
-        if (folder != null) {
-            Files.deleteIfExists(folder.resolve(NAME));
+        if (binDir != null) {
+            Files.deleteIfExists(binDir.resolve(SCRIPT_NAME));
         }
     }
 
     private String script() throws IOException {
-        try (var in = Objects.requireNonNull(StickyIpam.class.getResourceAsStream(NAME))) {
-            var memory =
+        try (var in = Objects.requireNonNull(StickyIpam.class.getResourceAsStream(SCRIPT_NAME))) {
+            var historyDir =
                     ipamDir.resolve(HostConfig.NETWORK + ".former").toAbsolutePath().toString();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-                    .replace("MEMORY", memory.replace("'", "'\\''"));
+                    .replace("MEMORY", historyDir.replace("'", "'\\''"));
         }
     }
 }

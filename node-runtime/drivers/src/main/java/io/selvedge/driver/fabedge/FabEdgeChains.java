@@ -5,19 +5,22 @@ package io.selvedge.driver.fabedge;
 import java.util.ArrayList;
 
 /**
- * Scripts for {@code iptables-restore --noflush} that remove and restore FabEdge's iptables chains, derived from iptables-save(8) output. If the host's FORWARD policy is DROP, the filter table is left unchanged, because its FabEdge chain is what lets pod traffic through.
+ * Scripts for {@code iptables-restore --noflush} that remove and restore FabEdge's iptables chains,
+ * derived from iptables-save(8) output. If the host's FORWARD policy is DROP, the filter table is
+ * left unchanged, because its FabEdge chain is what lets pod traffic through.
+ *
  * @param removal the script that removes the chains; empty if there are none
  * @param restoration the script that recreates the chains
  */
 record FabEdgeChains(String removal, String restoration) {
-    private static final String OURS = "FABEDGE-";
+    private static final String CHAIN_PREFIX = "FABEDGE-";
 
-    static FabEdgeChains in(String saved) {
+    static FabEdgeChains parse(String saved) {
         var removal = new StringBuilder();
         var restoration = new StringBuilder();
         for (var table : saved.split("(?m)^(?=\\*)", -1)) {
             boolean needed = table.startsWith("*filter") && table.contains("\n:FORWARD DROP");
-            if (!table.contains("\n:" + OURS) || needed) {
+            if (!table.contains("\n:" + CHAIN_PREFIX) || needed) {
                 continue;
             }
             var lines = table.lines().toList();
@@ -25,12 +28,12 @@ record FabEdgeChains(String removal, String restoration) {
             removal.append(lines.getFirst()).append('\n');
             restoration.append(lines.getFirst()).append('\n');
             for (var line : lines) {
-                if (line.startsWith(":" + OURS)) {
+                if (line.startsWith(":" + CHAIN_PREFIX)) {
                     chains.add(line.substring(1, line.indexOf(' ')));
                     restoration.append(":%s - [0:0]\n".formatted(chains.getLast()));
-                } else if (line.startsWith("-A " + OURS)) {
+                } else if (line.startsWith("-A " + CHAIN_PREFIX)) {
                     restoration.append(line).append('\n');
-                } else if (line.contains("-j " + OURS)) {
+                } else if (line.contains("-j " + CHAIN_PREFIX)) {
                     var jump = line.substring("-A".length()) + "\n";
                     removal.append("-D").append(jump);
                     restoration.append(jump.startsWith(" POSTROUTING") ? "-I" : "-A").append(jump);

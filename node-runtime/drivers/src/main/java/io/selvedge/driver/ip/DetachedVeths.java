@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,57 +12,71 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and reattaches pod veth devices that were detached from the pod bridge, or whose bridge was deleted.
- * <p>The container runtime never rechecks the attachment, and the probe pod would not reveal the problem because it is recreated. A veth is considered managed if its peer has an address in this node's pod CIDRs.
+ * Finds and reattaches pod veth devices that were detached from the pod bridge, or whose bridge was
+ * deleted.
+ *
+ * <p>The container runtime never rechecks the attachment, and the probe pod would not reveal the
+ * problem because it is recreated. A veth is considered managed if its peer has an address in this
+ * node's pod CIDRs.
  */
-record DetachedVeths(Commands commands) {
+record DetachedVeths(CommandRunner commands) {
     /**
      * Returns the network namespace of each detached pod, keyed by veth name.
+     *
      * @param links the output of {@code ip -j -d address show}
      */
-    Map<String, String> of(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
-        return ours(bridge, IpListing.looseCables(links));
+    Map<String, String> find(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+        return managedVeths(bridge, IpJsonParser.detachedVeths(links));
     }
 
     /**
-     * Describes pods whose veth is attached to a different bridge, or returns null if there are none. Selvedge reports such a change but does not undo it.
+     * Describes pods whose veth is attached to a different bridge, or returns null if there are
+     * none. Selvedge reports such a change but does not undo it.
      */
-    @Nullable String astray(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
-        var cables = ours(bridge, IpListing.cablesBeside(bridge.name(), links)).keySet();
-        return cables.isEmpty()
+    @Nullable String describeMisattached(PodBridge bridge, List<Map<String, Object>> links)
+            throws IOException {
+        var veths =
+                managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links))
+                        .keySet();
+        return veths.isEmpty()
                 ? null
-                : ("%d pods are attached to a bridge other than %s and have no" + " connectivity; restart them, or detach each veth, for example with" + " 'ip link set %s nomaster'")
-                        .formatted(cables.size(), bridge.name(), cables.iterator().next());
+                : ("%d pods are attached to a bridge other than %s and have no"
+                                + " connectivity; restart them, or detach each veth, for example with"
+                                + " 'ip link set %s nomaster'")
+                        .formatted(veths.size(), bridge.name(), veths.iterator().next());
     }
 
-    private Map<String, String> ours(PodBridge bridge, List<IpListing.Cable> loose)
+    private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)
             throws IOException {
-        if (loose.isEmpty()) {
+        if (candidates.isEmpty()) {
             return Map.of();
         }
-        var names = IpListing.namespaces(list("netns", "list-id"));
-        var ours = new TreeMap<String, String>();
-        for (var cable : loose) {
-            var pod = names.get(cable.namespace());
+        var names = IpJsonParser.namespaces(list("netns", "list-id"));
+        var managedVeths = new TreeMap<String, String>();
+        for (var veth : candidates) {
+            var pod = names.get(veth.namespace());
             if (pod != null
-                    && IpListing.addressesOf(list("-n", pod, "address", "show"), cable.otherEnd())
+                    && IpJsonParser.addressesOf(
+                                    list("-n", pod, "address", "show"), veth.peerIndex())
                             .anyMatch(address ->
                                     bridge.podCidrs().stream()
                                             .anyMatch(cidr -> cidr.contains(address)))) {
-                ours.put(cable.name(), pod);
+                managedVeths.put(veth.name(), pod);
             }
         }
-        return ours;
+        return managedVeths;
     }
 
     /**
-     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes each pod's neighbor entry for its gateway, because the bridge may have been recreated. Pods that have exited are skipped.
+     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes each
+     * pod's neighbor entry for its gateway, because the bridge may have been recreated. Pods that
+     * have exited are skipped.
      */
-    void plugIn(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
-        for (var loose : of(bridge, links).entrySet()) {
+    void reattach(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
+        for (var detached : find(bridge, links).entrySet()) {
             var lines =
                     "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
-                            .formatted(loose.getKey(), bridge.name());
+                            .formatted(detached.getKey(), bridge.name());
             commands.attempt(Map.of(), lines, List.of("ip", "-batch", "-"));
             for (var cidr : bridge.podCidrs()) {
                 commands.attempt(
@@ -71,7 +85,7 @@ record DetachedVeths(Commands commands) {
                         List.of(
                                 "ip",
                                 "-n",
-                                loose.getValue(),
+                                detached.getValue(),
                                 "neighbour",
                                 "flush",
                                 "to",
@@ -81,12 +95,13 @@ record DetachedVeths(Commands commands) {
     }
 
     /**
-     * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for example because the pod has exited.
+     * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for
+     * example because the pod has exited.
      */
     private List<Map<String, Object>> list(String... arguments) throws IOException {
         var command = new ArrayList<>(List.of("ip", "-j"));
         command.addAll(List.of(arguments));
         var listed = commands.attempt(Map.of(), "", command);
-        return listed.exit() == 0 ? IpListing.objects(listed.stdout()) : List.of();
+        return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
     }
 }

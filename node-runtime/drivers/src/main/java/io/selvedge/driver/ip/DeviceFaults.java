@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import static io.selvedge.driver.ip.IpListing.number;
-import static io.selvedge.driver.ip.IpListing.text;
+import static io.selvedge.driver.ip.IpJsonParser.number;
+import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.Diff;
@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Detects settings that stop a managed network device from forwarding even though it exists and has its addresses, and generates the commands that fix them. Foreign devices, such as the bridge of another CNI plugin, are never reported as faulty.
+ * Detects settings that stop a managed network device from forwarding even though it exists and has
+ * its addresses, and generates the commands that fix them. Foreign devices, such as the bridge of
+ * another CNI plugin, are never reported as faulty.
+ *
  * @param links the output of {@code ip -j -d address show}
  * @param routes the routes created by the kernel, from {@code ip -j -d route show}
  * @param values the current values of those {@link #settings} that exist
@@ -28,19 +31,18 @@ record DeviceFaults(
         List<Map<String, Object>> routes,
         Map<String, String> values,
         boolean v6) {
-    private static final Set<String> TUNNELS = Set.of("tun", "xfrm");
+    private static final Set<String> TUNNEL_KINDS = Set.of("tun", "xfrm");
 
-    /**
-     * Returns the names of the sysctls that are checked for a device.
-     */
+    /** Returns the names of the sysctls that are checked for a device. */
     static List<String> settings(String device) {
-        return Stream.concat(Stream.of(v6Disabled(device)), announcing(device)).toList();
+        return Stream.concat(Stream.of(disableIpv6Sysctl(device)), notifySysctls(device)).toList();
     }
 
     /**
-     * Returns the sysctl assignments that enable IPv6 on every device to which the diff adds an IPv6 address. They must be written before the addresses are added.
+     * Returns the sysctl assignments that enable IPv6 on every device to which the diff adds an
+     * IPv6 address. They must be written before the addresses are added.
      */
-    static List<String> v6Enabled(Diff<IpResource> diff) {
+    static List<String> ipv6Sysctls(Diff<IpResource> diff) {
         return diff.add().stream()
                 .flatMap(planned ->
                         switch (planned.resource()) {
@@ -52,37 +54,40 @@ record DeviceFaults(
                             default -> Stream.<String>of();
                         })
                 .distinct()
-                .map(device -> v6Disabled(device) + "=0")
+                .map(device -> disableIpv6Sysctl(device) + "=0")
                 .toList();
     }
 
-    private static String v6Disabled(String device) {
+    private static String disableIpv6Sysctl(String device) {
         return "net.ipv6.conf." + device + ".disable_ipv6";
     }
 
     /**
-     * Returns the names of the sysctls that make a bridge notify its pods when its MAC address changes.
+     * Returns the names of the sysctls that make a bridge notify its pods when its MAC address
+     * changes.
      */
-    private static Stream<String> announcing(String device) {
+    private static Stream<String> notifySysctls(String device) {
         return Stream.of(
                 "net.ipv4.conf." + device + ".arp_notify",
                 "net.ipv6.conf." + device + ".ndisc_notify");
     }
 
-    boolean spare(String device) {
-        return ofLinks(links, device).isEmpty()
-                && ofBridge(device).isEmpty()
-                && sysctls(device).isEmpty();
+    boolean isHealthy(String device) {
+        return linkFixes(links, device).isEmpty()
+                && bridgeFixes(device).isEmpty()
+                && sysctlFixes(device).isEmpty();
     }
 
     /**
-     * Returns the {@code ip -batch} lines that fix the link state, MTU and bridge ports of a device. They must run before addresses are added, because a device with a small MTU rejects IPv6 addresses.
+     * Returns the {@code ip -batch} lines that fix the link state, MTU and bridge ports of a
+     * device. They must run before addresses are added, because a device with a small MTU rejects
+     * IPv6 addresses.
      */
-    static List<String> ofLinks(List<Map<String, Object>> links, String device) {
+    static List<String> linkFixes(List<Map<String, Object>> links, String device) {
         var lines = new ArrayList<String>();
         if (tunnel(links, device)
                 .anyMatch(link ->
-                        !IpListing.isUp(link) || number(link, "mtu") != HostConfig.TUNNEL_MTU)) {
+                        !IpJsonParser.isUp(link) || number(link, "mtu") != HostConfig.TUNNEL_MTU)) {
             lines.add("link set dev %s mtu %d up".formatted(device, HostConfig.TUNNEL_MTU));
         }
         var ports = links.stream().filter(link -> text(link, "master").equals(device)).toList();
@@ -91,11 +96,11 @@ record DeviceFaults(
                         .mapToLong(port -> number(port, "mtu"))
                         .reduce(HostConfig.TUNNEL_MTU, Math::min);
         for (var bridge : bridge(links, device).toList()) {
-            if (IpListing.hasFlag(bridge, "NOARP")) {
+            if (IpJsonParser.hasFlag(bridge, "NOARP")) {
                 lines.add("link set dev " + device + " arp on");
             }
             ports.stream()
-                    .filter(IpListing::isDisabledPort)
+                    .filter(IpJsonParser::isDisabledPort)
                     .forEach(port ->
                             lines.add(
                                     "link set dev %s type bridge_slave state 3"
@@ -105,49 +110,48 @@ record DeviceFaults(
             }
             ports.stream()
                     .filter(port ->
-                            text(port, "ifname").startsWith("veth") && !IpListing.isUp(port))
+                            text(port, "ifname").startsWith("veth") && !IpJsonParser.isUp(port))
                     .forEach(port -> lines.add("link set dev " + text(port, "ifname") + " up"));
         }
         return lines;
     }
 
     /**
-     * Returns the {@code ip -batch} lines that restore the connected routes and the link-local address of the pod bridge. They must run after its addresses are added.
+     * Returns the {@code ip -batch} lines that restore the connected routes and the link-local
+     * address of the pod bridge. They must run after its addresses are added.
      */
-    List<String> ofBridge(String device) {
+    List<String> bridgeFixes(String device) {
         var podCidrs =
-                IpListing.podBridges(links)
+                IpJsonParser.podBridges(links)
                         .filter(bridge -> bridge.name().equals(device))
                         .flatMap(bridge -> bridge.podCidrs().stream())
                         .toList();
         var lines = new ArrayList<String>();
         podCidrs.stream()
                 .filter(pods -> !isRouted(pods, device))
-                .forEach(pods -> lines.add(connected(pods, device)));
+                .forEach(pods -> lines.add(connectedRoute(pods, device)));
         // Without a link-local address, the bridge sends no neighbor solicitations for forwarded
         // packets (RFC 4861, 7.2.2).
         if (podCidrs.stream().anyMatch(Cidr::isV6)
-                && bridge(links, device).noneMatch(IpListing::hasLinkLocal)) {
+                && bridge(links, device).noneMatch(IpJsonParser::hasLinkLocal)) {
             lines.add("address replace fe80::53/64 dev %s nodad".formatted(device));
         }
         return lines;
     }
 
-    /**
-     * Returns the sysctl assignments, as {@code name=value}, that a device needs.
-     */
-    List<String> sysctls(String device) {
+    /** Returns the sysctl assignments, as {@code name=value}, that a device needs. */
+    List<String> sysctlFixes(String device) {
         return Stream.concat(
                         tunnel(links, device)
                                 .filter(_ -> v6)
-                                .flatMap(_ -> unless(v6Disabled(device), "0")),
+                                .flatMap(_ -> assignIfDifferent(disableIpv6Sysctl(device), "0")),
                         bridge(links, device)
-                                .flatMap(_ -> announcing(device))
-                                .flatMap(name -> unless(name, "1")))
+                                .flatMap(_ -> notifySysctls(device))
+                                .flatMap(name -> assignIfDifferent(name, "1")))
                 .toList();
     }
 
-    private Stream<String> unless(String name, String value) {
+    private Stream<String> assignIfDifferent(String name, String value) {
         return values.getOrDefault(name, value).equals(value)
                 ? Stream.of()
                 : Stream.of(name + "=" + value);
@@ -158,7 +162,7 @@ record DeviceFaults(
         return links.stream()
                 .filter(link ->
                         text(link, "ifname").equals(device)
-                                && TUNNELS.contains(IpListing.kind(link)));
+                                && TUNNEL_KINDS.contains(IpJsonParser.kind(link)));
     }
 
     private static Stream<Map<String, Object>> bridge(
@@ -174,14 +178,15 @@ record DeviceFaults(
                 .filter(route ->
                         text(route, "dev").equals(device) && text(route, "table").equals("main"))
                 .anyMatch(route ->
-                        IpListing.cidr(text(route, "dst"), null, route.containsKey("pref"))
+                        IpJsonParser.cidr(text(route, "dst"), null, route.containsKey("pref"))
                                 .equals(pods));
     }
 
     /**
-     * Returns the command that recreates the connected route for a pod CIDR as the kernel would. The route is appended, so a foreign route to the same prefix stays in place.
+     * Returns the command that recreates the connected route for a pod CIDR as the kernel would.
+     * The route is appended, so a foreign route to the same prefix stays in place.
      */
-    private static String connected(Cidr pods, String device) {
+    private static String connectedRoute(Cidr pods, String device) {
         return "route append %s dev %s proto kernel %s"
                 .formatted(
                         pods,

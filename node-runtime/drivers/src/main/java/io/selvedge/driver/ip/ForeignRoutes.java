@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import static io.selvedge.driver.ip.IpListing.cidr;
-import static io.selvedge.driver.ip.IpListing.number;
-import static io.selvedge.driver.ip.IpListing.text;
+import static io.selvedge.driver.ip.IpJsonParser.cidr;
+import static io.selvedge.driver.ip.IpJsonParser.number;
+import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpResource.PodBridge;
@@ -14,66 +14,75 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects routing rules and routes of other programs that divert the traffic of some pods, on a node where Selvedge is the CNI plugin.
+ * Detects routing rules and routes of other programs that divert the traffic of some pods, on a
+ * node where Selvedge is the CNI plugin.
  */
 final class ForeignRoutes {
     private ForeignRoutes() {}
 
     /**
-     * Describes the first conflicting rule or route of one address family, or returns null if there is none.
+     * Describes the first conflicting rule or route of one address family, or returns null if there
+     * is none.
+     *
      * @param routes the routes of the main table
      */
-    static @Nullable String first(
+    static @Nullable String firstConflict(
             PodBridge pods,
             List<Map<String, Object>> rules,
             List<Map<String, Object>> routes,
             boolean v6) {
         var clusters =
                 routes.stream()
-                        .filter(route -> isOurs(route) && text(route, "type").equals("unreachable"))
+                        .filter(route ->
+                                isManaged(route) && text(route, "type").equals("unreachable"))
                         .map(route -> cidr(text(route, "dst"), null, v6))
                         .toList();
-        var own = List.copyOf(pods.podCidrs());
+        var podCidrs = List.copyOf(pods.podCidrs());
         // The node also has the gateway addresses on its own device, and IPv6 creates a route for
         // each address.
-        var gateways = own.stream().map(each -> each.gateway().asCidr()).toList();
+        var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
         var jumps = new GotoRules(rules, v6);
         var byRule =
                 rules.stream()
-                        .filter(rule -> !isOurs(rule) && jumps.isMet(rule))
+                        .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
                         .filter(rule ->
-                                isPart(rule, "dst", clusters, v6) || isPart(rule, "src", own, v6))
+                                matchesSubset(rule, "dst", clusters, v6)
+                                        || matchesSubset(rule, "src", podCidrs, v6))
                         .map(rule ->
-                                ("a foreign routing rule takes precedence over" + " Selvedge's rules for some pods; inspect it with" + " '%s rule show priority %d'")
+                                ("a foreign routing rule takes precedence over"
+                                                + " Selvedge's rules for some pods; inspect it with"
+                                                + " '%s rule show priority %d'")
                                         .formatted(ip, number(rule, "priority")));
         var byRoute =
                 routes.stream()
                         .filter(route ->
-                                !isOurs(route)
+                                !isManaged(route)
                                         && !text(route, "dev").equals(pods.name())
-                                        && isPart(route, "dst", own, v6))
+                                        && matchesSubset(route, "dst", podCidrs, v6))
                         .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
                         .map(route ->
-                                ("a foreign route diverts packets for this node's" + " pods; remove it with '%s route del %s'")
+                                ("a foreign route diverts packets for this node's"
+                                                + " pods; remove it with '%s route del %s'")
                                         .formatted(ip, text(route, "dst")));
         return Stream.concat(byRule, byRoute).findFirst().orElse(null);
     }
 
-    private static boolean isOurs(Map<String, Object> entry) {
+    private static boolean isManaged(Map<String, Object> entry) {
         return text(entry, "protocol").equals(Integer.toString(IpBatch.PROTOCOL));
     }
 
     /**
-     * Returns whether a rule or route matches a strict subset of one of the prefixes. An entry that matches a whole prefix also breaks the health probes, so the probes detect it.
+     * Returns whether a rule or route matches a strict subset of one of the prefixes. An entry that
+     * matches a whole prefix also breaks the health probes, so the probes detect it.
      */
-    private static boolean isPart(
-            Map<String, Object> entry, String end, List<Cidr> wholes, boolean v6) {
-        var said = text(entry, end);
-        if (said.isEmpty() || said.equals("all")) {
+    private static boolean matchesSubset(
+            Map<String, Object> entry, String side, List<Cidr> prefixes, boolean v6) {
+        var value = text(entry, side);
+        if (value.isEmpty() || value.equals("all")) {
             return false;
         }
-        var part = cidr(said, entry.get(end + "len"), v6);
-        return wholes.stream().anyMatch(whole -> whole.contains(part) && !whole.equals(part));
+        var part = cidr(value, entry.get(side + "len"), v6);
+        return prefixes.stream().anyMatch(prefix -> prefix.contains(part) && !prefix.equals(part));
     }
 }

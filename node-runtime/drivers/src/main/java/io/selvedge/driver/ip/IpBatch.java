@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Translates a diff of IP resources into {@code ip -batch} lines, ordered so that dependencies are created first. Routing rules are grouped by address family, because ip(8) takes the family only from its command-line options.
+ * Translates a diff of IP resources into {@code ip -batch} lines, ordered so that dependencies are
+ * created first. Routing rules are grouped by address family, because ip(8) takes the family only
+ * from its command-line options.
+ *
  * @param devices the lines that create devices, which run before all other lines
  * @param first the lines that run before the routing rules
  * @param last the lines that run after the routing rules
@@ -27,24 +30,23 @@ record IpBatch(
         List<String> rules6,
         List<String> last,
         List<String> sysctls) {
-    /**
-     * The routing protocol number that marks kernel routes and rules as managed by Selvedge.
-     */
+    /** The routing protocol number that marks kernel routes and rules as managed by Selvedge. */
     static final int PROTOCOL = 83;
 
-    /**
-     * The interface alias that marks a device as managed by Selvedge.
-     */
+    /** The interface alias that marks a device as managed by Selvedge. */
     static final String ALIAS = "selvedge";
 
     /**
-     * The metric of unreachable routes. It is higher than any other metric, so every usable route to the same prefix takes precedence.
+     * The metric of unreachable routes. It is higher than any other metric, so every usable route
+     * to the same prefix takes precedence.
      */
     static final long METRIC_UNREACHABLE = 4278198272L;
 
     /**
      * Builds the batch for a diff.
-     * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge name
+     *
+     * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge
+     *     name
      */
     static IpBatch of(Diff<IpResource> diff, Map<String, List<String>> bridges) {
         var batch =
@@ -57,16 +59,19 @@ record IpBatch(
                         new ArrayList<>());
         diff.add().stream()
                 .map(planned -> planned.resource())
-                .sorted(Comparator.comparingInt(IpBatch::rank).thenComparing(IpResource::key))
+                .sorted(
+                        Comparator.comparingInt(IpBatch::creationOrder)
+                                .thenComparing(IpResource::key))
                 .forEach(resource -> batch.add(resource, bridges));
         diff.remove().stream()
                 .map(IpKeys::parse)
                 .sorted(
-                        Comparator.comparingInt(IpBatch::rank)
+                        Comparator.comparingInt(IpBatch::creationOrder)
                                 .reversed()
                                 .thenComparing(IpResource::key))
                 .forEach(resource -> {
-                    if (resource instanceof IpResource.PodBridge(var name, _) && makesRoom(diff)) {
+                    if (resource instanceof IpResource.PodBridge(var name, _)
+                            && handsOverToOtherCni(diff)) {
                         batch.first.add("link set dev " + name + " alias \"\"");
                     } else {
                         batch.remove(resource);
@@ -76,16 +81,17 @@ record IpBatch(
     }
 
     /**
-     * Returns whether the diff hands the pods over to another CNI plugin, in which case the addresses of the pod bridge must stay.
+     * Returns whether the diff hands the pods over to another CNI plugin, in which case the
+     * addresses of the pod bridge must stay.
      */
-    private static boolean makesRoom(Diff<IpResource> diff) {
+    private static boolean handsOverToOtherCni(Diff<IpResource> diff) {
         return diff.add().stream()
                 .anyMatch(each ->
                         each.resource() instanceof IpResource.RuleToTable rule
                                 && rule.table() == HostConfig.EDGE_TABLE);
     }
 
-    private static int rank(IpResource resource) {
+    private static int creationOrder(IpResource resource) {
         return switch (resource) {
             case IpResource.Unreachable _ -> 0;
             case IpResource.Device _ -> 1;
@@ -113,9 +119,8 @@ record IpBatch(
             case IpResource.Address(var address, var device) -> {
                 // A link-local address gets host scope, so that it answers requests but is never
                 // chosen as a source address.
-                var how =
-                        address.isV6() ? " nodad" : address.isOfUseToOthers() ? "" : " scope host";
-                first.add("address add " + address.asCidr() + " dev " + device + how);
+                var flags = address.isV6() ? " nodad" : address.isRoutable() ? "" : " scope host";
+                first.add("address add " + address.asCidr() + " dev " + device + flags);
             }
             case IpResource.PodBridge(var name, var podCidrs) -> {
                 if (!bridges.containsKey(name)) {
@@ -149,7 +154,7 @@ record IpBatch(
             case IpResource.PathRoute route -> first.add("route replace " + pathRoute(route));
             case IpResource.ProbeRoute route -> first.add("route replace " + probeRoute(route));
             case IpResource.Forwarder(var device) ->
-                    Forwarding.settings(device)
+                    ForwardingSysctls.settings(device)
                             .forEach((name, value) -> sysctls.add(name + "=" + value));
             case IpResource.Sysctl(var name, var value) -> sysctls.add(name + "=" + value);
         }
@@ -179,7 +184,9 @@ record IpBatch(
     }
 
     /**
-     * Derives a stable, locally administered MAC address for the pod bridge from its gateway address. Without a fixed address, the bridge uses the MAC address of one of its ports and changes it when that pod exits, which the other pods notice only after a delay.
+     * Derives a stable, locally administered MAC address for the pod bridge from its gateway
+     * address. Without a fixed address, the bridge uses the MAC address of one of its ports and
+     * changes it when that pod exits, which the other pods notice only after a delay.
      */
     private static String mac(IpAddress gateway) {
         var bytes = gateway.bytes().toArray();
@@ -192,18 +199,18 @@ record IpBatch(
         var selector =
                 switch (rule) {
                     case IpResource.RuleToMain(var to, _) -> "to %s lookup main".formatted(to);
-                    case IpResource.NearRule near ->
+                    case IpResource.UnderlayRule near ->
                             "iif %s to %s lookup main".formatted(near.from(), near.to());
                     case IpResource.RuleToTable(_, var table, _) -> "lookup " + table;
                     case IpResource.ProbeRule(var from, var table, _) ->
                             probes(from) + "lookup " + table;
-                    case IpResource.AnswerRule reply ->
+                    case IpResource.ProbeReplyRule reply ->
                             "from %s oif %s lookup %d"
                                     .formatted(reply.from(), reply.device(), reply.table());
-                    case IpResource.ProbeStop(var from, _) -> probes(from) + "unreachable";
+                    case IpResource.ProbeRejectRule(var from, _) -> probes(from) + "unreachable";
                     case IpResource.SourceRule source ->
                             "from %s lookup %d".formatted(source.from(), source.table());
-                    case IpResource.SpecificRule _ -> "lookup main suppress_prefixlength 0";
+                    case IpResource.NonDefaultRoutesRule _ -> "lookup main suppress_prefixlength 0";
                 };
         (isV6(rule) ? rules6 : rules4).add("rule " + verb + " " + rule(selector, rule.priority()));
     }
@@ -211,13 +218,13 @@ record IpBatch(
     private static boolean isV6(IpResource.Rule rule) {
         return switch (rule) {
             case IpResource.RuleToMain each -> each.to().isV6();
-            case IpResource.NearRule each -> each.to().isV6();
+            case IpResource.UnderlayRule each -> each.to().isV6();
             case IpResource.RuleToTable each -> each.v6();
             case IpResource.ProbeRule each -> each.from().isV6();
-            case IpResource.AnswerRule each -> each.from().isV6();
-            case IpResource.ProbeStop each -> each.from().isV6();
+            case IpResource.ProbeReplyRule each -> each.from().isV6();
+            case IpResource.ProbeRejectRule each -> each.from().isV6();
             case IpResource.SourceRule each -> each.from().isV6();
-            case IpResource.SpecificRule each -> each.v6();
+            case IpResource.NonDefaultRoutesRule each -> each.v6();
         };
     }
 
@@ -242,19 +249,19 @@ record IpBatch(
 
     private static String edgeRoute(IpResource.EdgeRoute route) {
         var hop = route.hop();
-        var way =
+        var target =
                 hop == null
                         ? "unreachable " + route.to()
-                        : route.to() + " " + hop.words() + " onlink";
-        return way + " proto " + PROTOCOL + " table " + HostConfig.EDGE_TABLE;
+                        : route.to() + " " + hop.ipRouteArgs() + " onlink";
+        return target + " proto " + PROTOCOL + " table " + HostConfig.EDGE_TABLE;
     }
 
     private static String uplinkRoute(IpResource.UplinkRoute route) {
         return "%s %s%s metric %d proto %d table %d"
                 .formatted(
                         route.to(),
-                        route.by().words(),
-                        route.by().router() == null ? "" : " onlink",
+                        route.uplink().ipRouteArgs(),
+                        route.uplink().router() == null ? "" : " onlink",
                         HostConfig.UPLINK_METRIC,
                         PROTOCOL,
                         route.table());
@@ -274,7 +281,7 @@ record IpBatch(
         return "from %s tos 0x%02x ".formatted(from, IpResource.PROBE_TOS);
     }
 
-    static String rule(String what, int priority) {
-        return "%s priority %d protocol %d".formatted(what, priority, PROTOCOL);
+    static String rule(String selector, int priority) {
+        return "%s priority %d protocol %d".formatted(selector, priority, PROTOCOL);
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.Diff;
@@ -21,19 +21,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles the kernel's network devices, addresses, routes, routing rules and sysctls through ip(8) and sysctl(8).
- * <p>The sysctls passed to the constructor are reported with their current values, regardless of which program set them. A sysctl that is removed from the plan retains its value. A sysctl of a device that does not exist yet is not reported, and writing it fails until the device exists; sysctls are written last so that such a failure does not block other changes.
+ * Reconciles the kernel's network devices, addresses, routes, routing rules and sysctls through
+ * ip(8) and sysctl(8).
+ *
+ * <p>The sysctls passed to the constructor are reported with their current values, regardless of
+ * which program set them. A sysctl that is removed from the plan retains its value. A sysctl of a
+ * device that does not exist yet is not reported, and writing it fails until the device exists;
+ * sysctls are written last so that such a failure does not block other changes.
  */
 public final class IpDriver implements Driver<IpResource> {
-    /**
-     * The interface alias that marks the pod bridge as fully configured by Selvedge.
-     */
+    /** The interface alias that marks the pod bridge as fully configured by Selvedge. */
     public static final String PODS_ALIAS = "selvedge-pods";
 
     /**
-     * The {@code ip -batch} commands that read the current state. Each command prints one line of JSON. The rule listing covers IPv4 only.
+     * The {@code ip -batch} commands that read the current state. Each command prints one line of
+     * JSON. The rule listing covers IPv4 only.
      */
-    private static final String LOOK =
+    private static final String LIST_COMMANDS =
             """
             address show
             route show table all proto %d
@@ -44,31 +48,30 @@ public final class IpDriver implements Driver<IpResource> {
 
     private static final String FORWARDING_V6 = "net.ipv6.conf.all.forwarding";
 
-    /**
-     * The maximum number of batch lines to quote in an error message.
-     */
-    private static final int TOLD_MAX = 20;
+    /** The maximum number of batch lines to quote in an error message. */
+    private static final int MAX_QUOTED_LINES = 20;
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final SortedSet<String> sysctls;
     private final SortedSet<String> forwarders;
     private final ProbeNamespace probe;
 
-    /**
-     * The pod bridges found by the last call to {@link #observe}.
-     */
+    /** The pod bridges found by the last call to {@link #observe}. */
     private List<IpResource.PodBridge> bridges = List.of();
 
-    private List<Map<String, Object>> observed = List.of();
+    private List<Map<String, Object>> observedLinks = List.of();
 
     /**
      * Creates a driver for the IP stack of the network namespace in which the commands run.
-     * @param sysctls the names of the sysctls to observe; other sysctls are observed once they have been planned
-     * @param forwarders the names of the devices that must forward packets, until a diff changes this set
+     *
+     * @param sysctls the names of the sysctls to observe; other sysctls are observed once they have
+     *     been planned
+     * @param forwarders the names of the devices that must forward packets, until a diff changes
+     *     this set
      * @param probe the network namespace of the probe pod
      */
     public IpDriver(
-            Commands commands,
+            CommandRunner commands,
             SortedSet<String> sysctls,
             SortedSet<String> forwarders,
             ProbeNamespace probe) {
@@ -78,12 +81,10 @@ public final class IpDriver implements Driver<IpResource> {
         this.forwarders = new TreeSet<>(forwarders);
     }
 
-    /**
-     * Returns the names of all sysctls that this driver may change for a forwarding device.
-     */
+    /** Returns the names of all sysctls that this driver may change for a forwarding device. */
     public static List<String> settingsOf(String device) {
         return Stream.concat(
-                        Forwarding.settings(device).keySet().stream(),
+                        ForwardingSysctls.settings(device).keySet().stream(),
                         DeviceFaults.settings(device).stream())
                 .toList();
     }
@@ -96,33 +97,33 @@ public final class IpDriver implements Driver<IpResource> {
     @Override
     public SortedSet<String> observe() throws IOException {
         var found = new ArrayList<IpResource>();
-        var seen = look();
-        var links = IpListing.objects(seen.getFirst());
-        IpListing.devices(links).forEach(found::add);
-        observed = links;
-        bridges = IpListing.podBridges(links).toList();
+        var listings = listState();
+        var links = IpJsonParser.objects(listings.getFirst());
+        IpJsonParser.devices(links).forEach(found::add);
+        observedLinks = links;
+        bridges = IpJsonParser.podBridges(links).toList();
         for (var bridge : bridges) {
-            if (new DetachedVeths(commands).of(bridge, links).isEmpty()) {
+            if (new DetachedVeths(commands).find(bridge, links).isEmpty()) {
                 found.add(bridge);
             }
         }
-        for (var pod : IpListing.probePods(links).toList()) {
-            if (probe.isWhole(pod)) {
+        for (var pod : IpJsonParser.probePods(links).toList()) {
+            if (probe.isIntact(pod)) {
                 found.add(pod);
             }
         }
-        var routes = IpListing.objects(seen.get(1));
-        IpListing.routes(routes).forEach(found::add);
-        IpListing.edgeRoutes(routes).forEach(found::add);
-        IpListing.uplinkRoutes(routes).forEach(found::add);
-        IpListing.rules(IpListing.objects(seen.get(2)), false).forEach(found::add);
-        if (IpListing.isV6Known()) {
-            IpListing.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
+        var routes = IpJsonParser.objects(listings.get(1));
+        IpJsonParser.routes(routes).forEach(found::add);
+        IpJsonParser.edgeRoutes(routes).forEach(found::add);
+        IpJsonParser.uplinkRoutes(routes).forEach(found::add);
+        IpJsonParser.rules(IpJsonParser.objects(listings.get(2)), false).forEach(found::add);
+        if (IpJsonParser.isIpv6Supported()) {
+            IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
         }
-        var values = settings();
-        var impairments = impairments(links, seen, values);
-        Forwarding.among(forwarders, values)
-                .filter(each -> impairments.spare(each.device()))
+        var values = readSysctls();
+        var deviceFaults = deviceFaults(links, listings, values);
+        ForwardingSysctls.enabledDevices(forwarders, values)
+                .filter(each -> deviceFaults.isHealthy(each.device()))
                 .forEach(found::add);
         values.forEach((name, value) -> {
             if (sysctls.contains(name)) {
@@ -146,31 +147,35 @@ public final class IpDriver implements Driver<IpResource> {
         var links = links();
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods
-                    && IpListing.isOfAnother(links, pods)) {
+                    && IpJsonParser.isForeignBridge(links, pods)) {
                 throw new IOException(
-                        ("bridge %s is in use by the pods of another CNI network;" + " set cni.bridge").formatted(pods.name()) + " to a different name, or remove that network");
+                        ("bridge %s is in use by the pods of another CNI network;"
+                                                + " set cni.bridge")
+                                        .formatted(pods.name())
+                                + " to a different name, or remove that network");
             }
         }
-        var batch = IpBatch.of(withoutReplaced(diff), IpListing.bridges(links));
+        var batch = IpBatch.of(withoutReplaced(diff), IpJsonParser.bridges(links));
         batch(batch.devices());
-        var early = ofLinks(links);
-        if (!early.isEmpty()) { // Failures here must not block the fail-closed routes. They are
-                                // reported by the final repair step.
+        var earlyFixes = linkFixes(links);
+        if (!earlyFixes
+                .isEmpty()) { // Failures here must not block the fail-closed routes. They are
+            // reported by the final repair step.
             commands.attempt(
                     Map.of(),
-                    String.join("\n", early) + "\n",
+                    String.join("\n", earlyFixes) + "\n",
                     List.of("ip", "-force", "-batch", "-"));
         }
-        write(DeviceFaults.v6Enabled(diff));
+        writeSysctls(DeviceFaults.ipv6Sysctls(diff));
         batch(batch.first());
         probe(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods) {
-                new DetachedVeths(commands).plugIn(pods, links);
+                new DetachedVeths(commands).reattach(pods, links);
             }
         }
-        rules(batch.rules4(), diff, false);
-        rules(batch.rules6(), diff, true);
+        applyRules(batch.rules4(), diff, false);
+        applyRules(batch.rules6(), diff, true);
         batch(batch.last());
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.Sysctl(var name, _)) {
@@ -187,7 +192,7 @@ public final class IpDriver implements Driver<IpResource> {
                                 links.stream().noneMatch(link -> device.equals(link.get("ifname"))))
                         .flatMap(device -> settingsOf(device).stream())
                         .toList();
-        write(
+        writeSysctls(
                 batch.sysctls().stream()
                         .filter(each -> !absent.contains(each.split("=", 2)[0]))
                         .toList());
@@ -196,75 +201,86 @@ public final class IpDriver implements Driver<IpResource> {
                 .anyMatch(each ->
                         each instanceof IpResource.Forwarder
                                 || each instanceof IpResource.PodBridge)) {
-            mend();
+            repairDevices();
         }
     }
 
     /**
-     * Repairs faulty device settings. This runs last, because it inspects the devices after all other changes.
+     * Repairs faulty device settings. This runs last, because it inspects the devices after all
+     * other changes.
      */
-    private void mend() throws IOException {
-        var seen = look();
-        var links = IpListing.objects(seen.getFirst());
-        var impairments = impairments(links, seen, settings());
-        batch(forwarders.stream().flatMap(each -> impairments.ofBridge(each).stream()).toList());
-        write(forwarders.stream().flatMap(each -> impairments.sysctls(each).stream()).toList());
-        batch(ofLinks(links));
+    private void repairDevices() throws IOException {
+        var listings = listState();
+        var links = IpJsonParser.objects(listings.getFirst());
+        var deviceFaults = deviceFaults(links, listings, readSysctls());
+        batch(
+                forwarders.stream()
+                        .flatMap(each -> deviceFaults.bridgeFixes(each).stream())
+                        .toList());
+        writeSysctls(
+                forwarders.stream()
+                        .flatMap(each -> deviceFaults.sysctlFixes(each).stream())
+                        .toList());
+        batch(linkFixes(links));
     }
 
-    private List<String> ofLinks(List<Map<String, Object>> links) {
+    private List<String> linkFixes(List<Map<String, Object>> links) {
         return forwarders.stream()
-                .flatMap(each -> DeviceFaults.ofLinks(links, each).stream())
+                .flatMap(each -> DeviceFaults.linkFixes(links, each).stream())
                 .toList();
     }
 
-    private List<String> look() throws IOException {
-        return commands.run(LOOK, "ip", "-j", "-d", "-batch", "-").lines().toList();
+    private List<String> listState() throws IOException {
+        return commands.run(LIST_COMMANDS, "ip", "-j", "-d", "-batch", "-").lines().toList();
     }
 
-    private DeviceFaults impairments(
-            List<Map<String, Object>> links, List<String> seen, Map<String, String> values)
+    private DeviceFaults deviceFaults(
+            List<Map<String, Object>> links, List<String> listings, Map<String, String> values)
             throws IOException {
         return new DeviceFaults(
-                links, IpListing.objects(seen.get(3)), values, sysctls.contains(FORWARDING_V6));
+                links,
+                IpJsonParser.objects(listings.get(3)),
+                values,
+                sysctls.contains(FORWARDING_V6));
     }
 
-    private void write(List<String> settings) throws IOException {
-        if (!settings.isEmpty()) {
+    private void writeSysctls(List<String> assignments) throws IOException {
+        if (!assignments.isEmpty()) {
             var command = new ArrayList<>(List.of("sysctl", "-q", "-w"));
-            command.addAll(settings);
+            command.addAll(assignments);
             commands.run("", command.toArray(String[]::new));
         }
     }
 
     /**
-     * Reports foreign routes, foreign rules and misattached veths that affect only some pods, which the health probes may not detect.
+     * Reports foreign routes, foreign rules and misattached veths that affect only some pods, which
+     * the health probes may not detect.
      */
     @Override
-    public @Nullable String hindrance() throws IOException {
-        var others = new ArrayList<>(intruders("-4"));
-        if (IpListing.isV6Known()) {
-            others.addAll(intruders("-6"));
+    public @Nullable String findConflict() throws IOException {
+        var foreignRoutes = new ArrayList<>(overridingRoutes("-4"));
+        if (IpJsonParser.isIpv6Supported()) {
+            foreignRoutes.addAll(overridingRoutes("-6"));
         }
-        if (!others.isEmpty()) {
+        if (!foreignRoutes.isEmpty()) {
             return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
-                    .formatted(others.getFirst(), HostConfig.PATH_TABLE);
+                    .formatted(foreignRoutes.getFirst(), HostConfig.PATH_TABLE);
         }
         for (var pods : bridges) {
-            var astray = new DetachedVeths(commands).astray(pods, observed);
-            if (astray != null) {
-                return astray;
+            var misattached = new DetachedVeths(commands).describeMisattached(pods, observedLinks);
+            if (misattached != null) {
+                return misattached;
             }
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
                 var family = v6 ? "-6" : "-4";
-                var said =
-                        ForeignRoutes.first(
+                var conflict =
+                        ForeignRoutes.firstConflict(
                                 pods,
                                 list(family, "-d", "rule", "show"),
                                 list(family, "route", "show"),
                                 v6);
-                if (said != null) {
-                    return said;
+                if (conflict != null) {
+                    return conflict;
                 }
             }
         }
@@ -272,19 +288,23 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Returns the foreign routes that override managed routes in the path routing table. An empty table does not exist, and ip(8) then fails with partial output, so a failure is treated as no routes.
+     * Returns the foreign routes that override managed routes in the path routing table. An empty
+     * table does not exist, and ip(8) then fails with partial output, so a failure is treated as no
+     * routes.
      */
-    private List<String> intruders(String family) throws IOException {
+    private List<String> overridingRoutes(String family) throws IOException {
         var table = Integer.toString(HostConfig.PATH_TABLE);
         var command = List.of("ip", "-j", family, "route", "show", "table", table);
         var listed = commands.attempt(Map.of(), "", command);
         return listed.exit() == 0
-                ? IpListing.intruders(IpListing.objects(listed.stdout()), family.equals("-6"))
+                ? IpJsonParser.overridingRoutes(
+                        IpJsonParser.objects(listed.stdout()), family.equals("-6"))
                 : List.of();
     }
 
     /**
-     * Removes from a diff the deletions of bridges and routes that an addition in the same diff replaces in place.
+     * Removes from a diff the deletions of bridges and routes that an addition in the same diff
+     * replaces in place.
      */
     private static Diff<IpResource> withoutReplaced(Diff<IpResource> diff) {
         var remove = new TreeSet<>(diff.remove());
@@ -296,17 +316,19 @@ public final class IpDriver implements Driver<IpResource> {
                 // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
                 remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
             } else if (planned.resource() instanceof IpResource.UplinkRoute(var to, var table, _)) {
-                var place = "uplink " + to + " table " + table;
-                remove.subSet(place + " ", place + "!").clear();
+                var keyPrefix = "uplink " + to + " table " + table;
+                remove.subSet(keyPrefix + " ", keyPrefix + "!").clear();
             }
         }
         return new Diff<>(remove, diff.add());
     }
 
     /**
-     * Applies the routing rule changes of one address family and then updates the goto rules, which depend on all other rules.
+     * Applies the routing rule changes of one address family and then updates the goto rules, which
+     * depend on all other rules.
      */
-    private void rules(List<String> lines, Diff<IpResource> diff, boolean v6) throws IOException {
+    private void applyRules(List<String> lines, Diff<IpResource> diff, boolean v6)
+            throws IOException {
         var family = v6 ? "-6" : "-4";
         batch(lines, family);
         var changed =
@@ -323,7 +345,7 @@ public final class IpDriver implements Driver<IpResource> {
     private void probe(Diff<IpResource> diff) throws IOException {
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.ProbePod pod) {
-                probe.make(pod);
+                probe.create(pod);
                 return;
             }
         }
@@ -339,7 +361,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     private List<Map<String, Object>> list(String... arguments) throws IOException {
-        return IpListing.objects(commands.run("", ip("-j", arguments)));
+        return IpJsonParser.objects(commands.run("", ip("-j", arguments)));
     }
 
     private void batch(List<String> lines, String... family) throws IOException {
@@ -353,31 +375,34 @@ public final class IpDriver implements Driver<IpResource> {
         var output = commands.attempt(Map.of(), input, command);
         if (output.exit() != 0) {
             throw new IOException(
-                    ("%s (batch: %s); if a foreign device, address or route" + " conflicts with these commands, remove it")
+                    ("%s (batch: %s); if a foreign device, address or route"
+                                    + " conflicts with these commands, remove it")
                             .formatted(
                                     commands.failed(command, output).getMessage(),
                                     String.join(
                                             " | ",
-                                            lines.subList(0, Math.min(lines.size(), TOLD_MAX)))));
+                                            lines.subList(
+                                                    0, Math.min(lines.size(), MAX_QUOTED_LINES)))));
         }
     }
 
     /**
-     * Changes accept_ra from 1 to 2 on all devices, because a host that forwards IPv6 otherwise ignores router advertisements.
+     * Changes accept_ra from 1 to 2 on all devices, because a host that forwards IPv6 otherwise
+     * ignores router advertisements.
      */
     private void keepRouterAdvertisements() throws IOException {
         var command = List.of("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$");
-        var hearing =
+        var assignments =
                 commands.attempt(Map.of(), "", command)
                         .stdout()
                         .lines()
                         .filter(line -> line.endsWith(" = 1"))
                         .map(line -> line.replace(" = 1", "=2"))
                         .toList();
-        write(hearing);
+        writeSysctls(assignments);
     }
 
-    private Map<String, String> settings() throws IOException {
+    private Map<String, String> readSysctls() throws IOException {
         var command = new ArrayList<>(List.of("sysctl"));
         command.addAll(sysctls);
         for (var device : forwarders) {

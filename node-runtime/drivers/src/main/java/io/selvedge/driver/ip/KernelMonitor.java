@@ -3,7 +3,7 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.ChildProcess;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.HostConfig;
 import io.selvedge.ratelimit.Rate;
@@ -28,71 +28,83 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches kernel netlink events and notifies listeners when Selvedge's network state may have drifted: a managed device, address, route, rule or nftables element was removed, forwarding was disabled on a device, or a foreign route appeared in the path routing table.
- * <p>Events come from ip-monitor(8) and from nftables ({@link NftEvent}). Most events are additions made by this node and are ignored. Notifications are debounced to at most one per second, because listeners resync everything anyway. While either event source is unavailable, listeners are notified every 5 seconds.
+ * Watches kernel netlink events and notifies listeners when Selvedge's network state may have
+ * drifted: a managed device, address, route, rule or nftables element was removed, forwarding was
+ * disabled on a device, or a foreign route appeared in the path routing table.
+ *
+ * <p>Events come from ip-monitor(8) and from nftables ({@link NftEvent}). Most events are additions
+ * made by this node and are ignored. Notifications are debounced to at most one per second, because
+ * listeners resync everything anyway. While either event source is unavailable, listeners are
+ * notified every 5 seconds.
  */
 public final class KernelMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
 
     /**
-     * The delay before listeners are notified, which merges the events of several consecutive commands into one notification.
+     * The delay before listeners are notified, which merges the events of several consecutive
+     * commands into one notification.
      */
-    private static final Duration SETTLING = Duration.ofMillis(100);
+    private static final Duration DEBOUNCE_DELAY = Duration.ofMillis(100);
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration MIN_NOTIFY_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * The interval between notifications while an event source is unavailable.
-     */
-    private static final Duration BLIND = Duration.ofSeconds(5);
-
-    /**
-     * The minimum healthy run time of an event source. A source that exits sooner is restarted only after the same amount of time.
-     */
-    private static final Duration LIVES = Duration.ofMinutes(2);
+    /** The interval between notifications while an event source is unavailable. */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The name of the packet filter's nftables table, which is also the name prefix of Selvedge's other tables.
+     * The minimum healthy run time of an event source. A source that exits sooner is restarted only
+     * after the same amount of time.
      */
-    private static final String FILTER = "selvedge";
+    private static final Duration MIN_UPTIME = Duration.ofMinutes(2);
 
     /**
-     * Matches the {@code ip monitor} line for a new foreign routing rule, which could divert fabric traffic.
+     * The name of the packet filter's nftables table, which is also the name prefix of Selvedge's
+     * other tables.
      */
-    static final Pattern FOREIGN_WAY =
+    private static final String FILTER_TABLE = "selvedge";
+
+    /**
+     * Matches the {@code ip monitor} line for a new foreign routing rule, which could divert fabric
+     * traffic.
+     */
+    static final Pattern FOREIGN_RULE =
             Pattern.compile(
                     "\\d+:\t(?:not )?from (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
 
     /**
-     * Matches the {@code ip monitor} line for a deleted route or routing rule. Group 1 is the routing table number.
+     * Matches the {@code ip monitor} line for a deleted route or routing rule. Group 1 is the
+     * routing table number.
      */
-    static final Pattern LOSS = Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
+    static final Pattern TABLE_DELETION =
+            Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
 
-    private static final List<String> IP =
+    private static final List<String> IP_MONITOR_COMMAND =
             List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
-    private final Map<String, Runnable> quotas = new ConcurrentHashMap<>();
-    private final Map<String, Runnable> losses = new ConcurrentHashMap<>();
-    private final Map<String, IntConsumer> touched = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> quotaListeners = new ConcurrentHashMap<>();
+    private final Map<String, Runnable> routeLossListeners = new ConcurrentHashMap<>();
+    private final Map<String, IntConsumer> tableListeners = new ConcurrentHashMap<>();
     private final Set<ChildProcess> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
-    private final AtomicBoolean due = new AtomicBoolean();
-    private volatile long toldAt = System.nanoTime();
+    private final AtomicBoolean notifyScheduled = new AtomicBoolean();
+    private volatile long notifiedAt = System.nanoTime();
     private volatile boolean closed;
-    private final AtomicBoolean foreignDue = new AtomicBoolean();
-    private final Throttle foreignPace = foreignRuleThrottle();
+    private final AtomicBoolean foreignNotifyScheduled = new AtomicBoolean();
+    private final Throttle foreignThrottle = foreignRuleThrottle();
 
     /**
-     * Starts monitoring. Events of nftables are read in the network namespace of the calling thread.
+     * Starts monitoring. Events of nftables are read in the network namespace of the calling
+     * thread.
+     *
      * @param devices the names of the managed network devices
      */
-    public KernelMonitor(Commands commands, Set<String> devices) {
+    public KernelMonitor(CommandRunner commands, Set<String> devices) {
         this.commands = commands;
-        var ours = ours(devices).asMatchPredicate();
-        start("ip-monitor", () -> listenToIp(ours));
+        var driftFilter = driftFilter(devices).asMatchPredicate();
+        start("ip-monitor", () -> listenToIp(driftFilter));
         start("nft-monitor", this::listenToNft);
     }
 
@@ -105,11 +117,12 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Returns a pattern for the lines of {@code ip -o monitor} that indicate drift of managed devices, addresses, routes or rules.
+     * Returns a pattern for the lines of {@code ip -o monitor} that indicate drift of managed
+     * devices, addresses, routes or rules.
      */
-    static Pattern ours(Set<String> devices) {
+    static Pattern driftFilter(Set<String> devices) {
         var names =
-                Stream.concat(devices.stream(), Stream.of(ProbeNamespace.CABLE))
+                Stream.concat(devices.stream(), Stream.of(ProbeNamespace.VETH_NAME))
                         .map(Pattern::quote)
                         .collect(Collectors.joining("|"));
         return Pattern.compile(
@@ -128,61 +141,70 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Registers a listener that runs on a monitor thread when managed kernel state may have drifted.
+     * Registers a listener that runs on a monitor thread when managed kernel state may have
+     * drifted.
      */
     public void onChange(Runnable listener) {
         listeners.add(listener);
     }
 
     /**
-     * Registers a listener that runs on a monitor thread when a foreign firewall rule or chain is added or removed, or a foreign routing rule is added. Notifications are throttled on hosts where such changes are frequent.
+     * Registers a listener that runs on a monitor thread when a foreign firewall rule or chain is
+     * added or removed, or a foreign routing rule is added. Notifications are throttled on hosts
+     * where such changes are frequent.
      */
     public void onForeignRule(Runnable listener) {
         foreignListeners.add(listener);
     }
 
     /**
-     * Registers a listener that runs on a monitor thread when a quota in the named nftables table is depleted.
+     * Registers a listener that runs on a monitor thread when a quota in the named nftables table
+     * is depleted.
      */
-    public void onUsedUp(String table, Runnable listener) {
-        quotas.put(table, listener);
+    public void onQuotaDepleted(String table, Runnable listener) {
+        quotaListeners.put(table, listener);
     }
 
     /**
-     * Registers a listener that is called immediately for every change to the named nftables table. The listener receives the netlink port ID of the process that made the change, or 0 if events may have been missed.
+     * Registers a listener that is called immediately for every change to the named nftables table.
+     * The listener receives the netlink port ID of the process that made the change, or 0 if events
+     * may have been missed.
      */
-    public void onTouch(String table, IntConsumer listener) {
-        touched.put(table, listener);
+    public void onTableChange(String table, IntConsumer listener) {
+        tableListeners.put(table, listener);
     }
 
     /**
-     * Registers a listener that runs immediately whenever a routing table may have lost a route or its routing rule.
+     * Registers a listener that runs immediately whenever a routing table may have lost a route or
+     * its routing rule.
      */
-    public void onLoss(int table, Runnable listener) {
-        losses.put(Integer.toString(table), listener);
+    public void onRouteLoss(int table, Runnable listener) {
+        routeLossListeners.put(Integer.toString(table), listener);
     }
 
     /**
-     * Kills any monitor child process that a signal has suspended, so that it is restarted. Call this periodically.
+     * Kills any monitor child process that a signal has suspended, so that it is restarted. Call
+     * this periodically.
      */
-    public void look() {
-        running.forEach(ChildProcess::endIfStopped);
+    public void killSuspendedChildren() {
+        running.forEach(ChildProcess::killIfSuspended);
     }
 
     /**
-     * Returns a counter that increases whenever the devices, addresses or routes of this host may have changed.
+     * Returns a counter that increases whenever the devices, addresses or routes of this host may
+     * have changed.
      */
     public long changes() {
         return changes.get();
     }
 
-    private void hear(boolean foreign, boolean loss) {
-        if (foreign && foreignDue.compareAndSet(false, true)) {
-            long millis = foreignPace.reserve(Instant.EPOCH.plusNanos(System.nanoTime()));
-            later(
-                    Math.max(SETTLING.toNanos(), Duration.ofMillis(millis).toNanos()),
+    private void onEvent(boolean foreign, boolean loss) {
+        if (foreign && foreignNotifyScheduled.compareAndSet(false, true)) {
+            long millis = foreignThrottle.reserve(Instant.EPOCH.plusNanos(System.nanoTime()));
+            runAfter(
+                    Math.max(DEBOUNCE_DELAY.toNanos(), Duration.ofMillis(millis).toNanos()),
                     () -> {
-                        foreignDue.set(false);
+                        foreignNotifyScheduled.set(false);
                         if (!closed) {
                             foreignListeners.forEach(Runnable::run);
                         }
@@ -190,7 +212,7 @@ public final class KernelMonitor implements AutoCloseable {
         }
 
         if (loss) {
-            tellSoon();
+            scheduleNotify();
         }
     }
 
@@ -200,113 +222,120 @@ public final class KernelMonitor implements AutoCloseable {
         running.forEach(ChildProcess::close);
     }
 
-    /**
-     * A source of kernel events, which dispatches events until it fails or exits.
-     */
-    private interface Listening {
+    /** A source of kernel events, which dispatches events until it fails or exits. */
+    private interface EventSource {
         void run() throws IOException;
     }
 
-    private void start(String name, Listening listening) {
-        Thread.ofPlatform().daemon().name(name).start(() -> stay(name, listening));
+    private void start(String name, EventSource source) {
+        Thread.ofPlatform().daemon().name(name).start(() -> supervise(name, source));
     }
 
-    private void stay(String name, Listening listening) {
-        long rested = System.nanoTime();
+    private void supervise(String name, EventSource source) {
+        long restartAt = System.nanoTime();
         while (!closed) {
             long started = System.nanoTime();
-            if (started - rested >= 0) {
+            if (started - restartAt >= 0) {
                 try {
-                    listening.run();
+                    source.run();
                 } catch (IOException broken) {
                     LOG.warn("failed to monitor kernel network events: {}", broken.getMessage());
                 }
-                if (System.nanoTime() - started < LIVES.toNanos() && !closed) {
-                    rested = System.nanoTime() + LIVES.toNanos();
-                    LOG.warn("{} exited shortly after starting; resyncing every 5 s until it" + " runs again", name);
+                if (System.nanoTime() - started < MIN_UPTIME.toNanos() && !closed) {
+                    restartAt = System.nanoTime() + MIN_UPTIME.toNanos();
+                    LOG.warn(
+                            "{} exited shortly after starting; resyncing every 5 s until it"
+                                    + " runs again",
+                            name);
                 }
             }
-            tell();
-            losses.values().forEach(Runnable::run);
-            touched.values().forEach(listener -> listener.accept(0));
-            LockSupport.parkNanos(BLIND.toNanos());
+            notifyListeners();
+            routeLossListeners.values().forEach(Runnable::run);
+            tableListeners.values().forEach(listener -> listener.accept(0));
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
     /**
-     * Reads events from {@code ip monitor}. Notifies the listeners first, because changes may have been missed before the program started.
+     * Reads events from {@code ip monitor}. Notifies the listeners first, because changes may have
+     * been missed before the program started.
      */
-    private void listenToIp(Predicate<String> ours) throws IOException {
-        try (var started = ChildProcess.start(commands, IP)) {
+    private void listenToIp(Predicate<String> driftFilter) throws IOException {
+        try (var started = ChildProcess.start(commands, IP_MONITOR_COMMAND)) {
             running.add(started);
-            tellSoon();
+            scheduleNotify();
             for (var line = started.readLine(); line != null; line = started.readLine()) {
                 changes.incrementAndGet();
-                var loss = LOSS.matcher(line);
+                var loss = TABLE_DELETION.matcher(line);
                 if (loss.matches()) {
-                    losses.getOrDefault(loss.group(1), () -> {}).run();
+                    routeLossListeners.getOrDefault(loss.group(1), () -> {}).run();
                 }
-                boolean foreign = FOREIGN_WAY.matcher(line).matches();
-                hear(foreign, foreign || ours.test(line));
+                boolean foreign = FOREIGN_RULE.matcher(line).matches();
+                onEvent(foreign, foreign || driftFilter.test(line));
             }
             running.remove(started);
         }
     }
 
     /**
-     * Reads nftables events from netlink. After the monitor is closed, this method returns when the next event arrives.
+     * Reads nftables events from netlink. After the monitor is closed, this method returns when the
+     * next event arrives.
      */
     private void listenToNft() throws IOException {
-        try (var socket = new Netlink(Netlink.NFTABLES)) {
-            tellSoon();
+        try (var socket = new Netlink(Netlink.NFTABLES_GROUP)) {
+            scheduleNotify();
             for (var events = socket.next(); !closed; events = socket.next()) {
                 if (events == null) {
-                    hear(true, true);
-                    touched.values().forEach(listener -> listener.accept(0));
-                    LockSupport.parkNanos(SETTLING.toNanos());
+                    onEvent(true, true);
+                    tableListeners.values().forEach(listener -> listener.accept(0));
+                    LockSupport.parkNanos(DEBOUNCE_DELAY.toNanos());
                 } else {
-                    NftEvent.read(events).forEach(this::heed);
+                    NftEvent.read(events).forEach(this::handleNftEvent);
                 }
             }
         }
     }
 
-    private void heed(NftEvent event) {
+    private void handleNftEvent(NftEvent event) {
         var table = event.table();
-        touched.getOrDefault(table, _ -> {}).accept(event.sender());
+        tableListeners.getOrDefault(table, _ -> {}).accept(event.sender());
         switch (event.kind()) {
-            case FILLED -> {}
-            case RULED -> hear(!table.startsWith(FILTER), table.equals(FILTER));
-            case UNRULED, REMOVED ->
-                    hear(
-                            event.kind() == NftEvent.Kind.UNRULED && !table.startsWith(FILTER),
-                            table.equals(FILTER) || table.equals(FILTER + "-hosts"));
-            case USED_UP -> quotas.getOrDefault(table, () -> {}).run();
+            case ELEMENTS_ADDED -> {}
+            case RULES_CHANGED ->
+                    onEvent(!table.startsWith(FILTER_TABLE), table.equals(FILTER_TABLE));
+            case RULES_DELETED, ELEMENTS_DELETED ->
+                    onEvent(
+                            event.kind() == NftEvent.Kind.RULES_DELETED
+                                    && !table.startsWith(FILTER_TABLE),
+                            table.equals(FILTER_TABLE) || table.equals(FILTER_TABLE + "-hosts"));
+            case QUOTA_DEPLETED -> quotaListeners.getOrDefault(table, () -> {}).run();
         }
     }
 
-    private void tellSoon() {
-        if (due.compareAndSet(false, true)) {
-            later(
-                    Math.max(SETTLING.toNanos(), toldAt + PAUSE.toNanos() - System.nanoTime()),
+    private void scheduleNotify() {
+        if (notifyScheduled.compareAndSet(false, true)) {
+            runAfter(
+                    Math.max(
+                            DEBOUNCE_DELAY.toNanos(),
+                            notifiedAt + MIN_NOTIFY_INTERVAL.toNanos() - System.nanoTime()),
                     () -> {
-                        toldAt = System.nanoTime();
-                        due.set(false);
-                        tell();
+                        notifiedAt = System.nanoTime();
+                        notifyScheduled.set(false);
+                        notifyListeners();
                     });
         }
     }
 
-    private static void later(long nanos, Runnable news) {
+    private static void runAfter(long nanos, Runnable task) {
         Thread.ofVirtual()
                 .name("kernel-events")
                 .start(() -> {
                     LockSupport.parkNanos(nanos);
-                    news.run();
+                    task.run();
                 });
     }
 
-    private void tell() {
+    private void notifyListeners() {
         changes.incrementAndGet();
         if (!closed) {
             listeners.forEach(Runnable::run);

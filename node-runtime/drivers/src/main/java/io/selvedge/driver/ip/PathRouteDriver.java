@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
@@ -15,12 +15,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Reconciles the routes of healthy paths and of health probes, each in a dedicated routing table, through ip(8). It is separate from {@link IpDriver} because these routes change with probe results rather than with the plan.
+ * Reconciles the routes of healthy paths and of health probes, each in a dedicated routing table,
+ * through ip(8). It is separate from {@link IpDriver} because these routes change with probe
+ * results rather than with the plan.
  */
 public final class PathRouteDriver implements Driver<IpResource> {
-    private final Commands commands;
+    private final CommandRunner commands;
 
-    public PathRouteDriver(Commands commands) {
+    public PathRouteDriver(CommandRunner commands) {
         this.commands = commands;
     }
 
@@ -34,13 +36,14 @@ public final class PathRouteDriver implements Driver<IpResource> {
         var protocol = Integer.toString(IpBatch.PROTOCOL);
         var routes =
                 commands.run("", "ip", "-j", "route", "show", "table", "all", "proto", protocol);
-        return IpListing.paths(IpListing.objects(routes))
+        return IpJsonParser.paths(IpJsonParser.objects(routes))
                 .map(IpResource::key)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /**
-     * Applies a diff of routes. A route that is replaced by another route to the same prefix is not deleted separately.
+     * Applies a diff of routes. A route that is replaced by another route to the same prefix is not
+     * deleted separately.
      */
     @Override
     public void apply(Diff<IpResource> diff) throws IOException {

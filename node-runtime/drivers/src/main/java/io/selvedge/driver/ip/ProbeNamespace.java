@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpResource.ProbePod;
 import java.io.IOException;
@@ -13,34 +13,36 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Manages the network namespace of a node's probe pod, from which health probes are sent. Like the namespace of a real pod, it is named and connected to the CNI bridge by a veth pair.
- * <p>The pod CIDRs are written to the veth's alias as the last step, so a partially created namespace is detected and recreated.
+ * Manages the network namespace of a node's probe pod, from which health probes are sent. Like the
+ * namespace of a real pod, it is named and connected to the CNI bridge by a veth pair.
+ *
+ * <p>The pod CIDRs are written to the veth's alias as the last step, so a partially created
+ * namespace is detected and recreated.
  */
-public record ProbeNamespace(Commands commands, String name) {
-    static final String ALIAS = "selvedge-probe:";
-    static final String CABLE = "selvedge-probe";
+public record ProbeNamespace(CommandRunner commands, String name) {
+    static final String ALIAS_PREFIX = "selvedge-probe:";
+    static final String VETH_NAME = "selvedge-probe";
 
-    /**
-     * Returns a command runner that runs programs inside the probe pod's network namespace.
-     */
-    public Commands inside() {
+    /** Returns a command runner that runs programs inside the probe pod's network namespace. */
+    public CommandRunner inside() {
         var prefix = new ArrayList<>(commands.prefix());
         prefix.addAll(List.of("nsenter", "--net=/run/netns/" + name));
-        return new Commands(prefix, commands.timeout());
+        return new CommandRunner(prefix, commands.timeout());
     }
 
     /**
-     * Returns whether the probe pod still has its routes, and therefore its addresses. This must be polled, because the host receives no kernel events from inside the namespace.
+     * Returns whether the probe pod still has its routes, and therefore its addresses. This must be
+     * polled, because the host receives no kernel events from inside the namespace.
      */
-    boolean isWhole(ProbePod pod) throws IOException {
+    boolean isIntact(ProbePod pod) throws IOException {
         var listed =
                 inside().attempt(
                                 Map.of(), "", List.of("ip", "-j", "route", "show", "table", "all"));
         var routed =
-                IpListing.objects(listed.exit() == 0 ? listed.stdout() : "").stream()
+                IpJsonParser.objects(listed.exit() == 0 ? listed.stdout() : "").stream()
                         .map(route ->
-                                IpListing.cidr(
-                                        IpListing.text(route, "dst"),
+                                IpJsonParser.cidr(
+                                        IpJsonParser.text(route, "dst"),
                                         null,
                                         route.containsKey("pref")))
                         .collect(Collectors.toSet());
@@ -49,31 +51,33 @@ public record ProbeNamespace(Commands commands, String name) {
                         cidr -> routed.contains(cidr) && routed.contains(Cidr.of(cidr.base(), 0)));
     }
 
-    void make(ProbePod pod) throws IOException {
+    void create(ProbePod pod) throws IOException {
         remove();
         batch(
                 List.of("ip", "-batch", "-"),
                 "netns add " + name,
-                "link add dev %s type veth peer name eth0 netns %s".formatted(CABLE, name),
-                "link set dev %s master %s up".formatted(CABLE, pod.bridge()));
+                "link add dev %s type veth peer name eth0 netns %s".formatted(VETH_NAME, name),
+                "link set dev %s master %s up".formatted(VETH_NAME, pod.bridge()));
         var lines = new ArrayList<>(List.of("link set dev lo up", "link set dev eth0 up"));
         for (var cidr : pod.podCidrs().reversed()) {
-            var address = Objects.requireNonNull(cidr.probe());
+            var address = Objects.requireNonNull(cidr.probeAddress());
             lines.add(
                     "address add %s/%d dev eth0%s"
                             .formatted(address, cidr.length(), cidr.isV6() ? " nodad" : ""));
-            lines.add("route replace default via " + cidr.gateway()); // the first CIDR of each family wins
+            lines.add(
+                    "route replace default via "
+                            + cidr.gateway()); // the first CIDR of each family wins
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
         var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));
-        batch(List.of("ip", "-batch", "-"), "link set dev " + CABLE + " alias " + ALIAS + cidrs);
+        batch(
+                List.of("ip", "-batch", "-"),
+                "link set dev " + VETH_NAME + " alias " + ALIAS_PREFIX + cidrs);
     }
 
-    /**
-     * Deletes the probe pod's veth and network namespace, if they exist.
-     */
+    /** Deletes the probe pod's veth and network namespace, if they exist. */
     public void remove() throws IOException {
-        commands.attempt(Map.of(), "", List.of("ip", "link", "del", "dev", CABLE));
+        commands.attempt(Map.of(), "", List.of("ip", "link", "del", "dev", VETH_NAME));
         commands.attempt(Map.of(), "", List.of("ip", "netns", "del", name));
     }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.util.Set;
@@ -10,28 +10,32 @@ import java.util.regex.Pattern;
 
 /**
  * Aborts this host's TCP connections to one port that have been retransmitting for several seconds.
- * <p>TCP doubles its retransmission timeout up to two minutes (RFC 6298), so a connection can stay stalled long after the path has recovered. Java has no socket option to prevent this.
+ *
+ * <p>TCP doubles its retransmission timeout up to two minutes (RFC 6298), so a connection can stay
+ * stalled long after the path has recovered. Java has no socket option to prevent this.
  */
-public record StalledConnections(Commands commands, int port) {
+public record StalledConnections(CommandRunner commands, int port) {
     /**
      * The number of retransmissions after which the next attempt is more than three seconds away.
      */
-    private static final int TRIES = 4;
+    private static final int MIN_RETRANSMITS = 4;
 
     /**
-     * Matches a line of ss(8) output. The groups are the local port, the remote address and the retransmission count.
+     * Matches a line of ss(8) output. The groups are the local port, the remote address and the
+     * retransmission count.
      */
-    private static final Pattern LINE =
+    private static final Pattern SS_LINE =
             Pattern.compile(
                     ":(\\d+) +\\[?(?:::ffff:)?([0-9a-f.:]+?)]?:\\d+ +timer:\\(on,[^,]*,(\\d+)\\)");
 
     /**
-     * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a kernel without CONFIG_INET_DIAG_DESTROY, the connections are left to time out.
+     * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a
+     * kernel without CONFIG_INET_DIAG_DESTROY, the connections are left to time out.
      */
-    public void end(Set<IpAddress> peers) throws IOException {
+    public void abort(Set<IpAddress> peers) throws IOException {
         var all = commands.run("", "ss", "-HtnoO", "state", "established", "dport = :" + port);
-        for (var line : LINE.matcher(all).results().toList()) {
-            if (Integer.parseInt(line.group(3)) >= TRIES
+        for (var line : SS_LINE.matcher(all).results().toList()) {
+            if (Integer.parseInt(line.group(3)) >= MIN_RETRANSMITS
                     && peers.contains(IpAddress.parse(line.group(2)))) {
                 commands.run(
                         "",

@@ -3,10 +3,10 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
-import io.selvedge.jvici.Message;
 import io.selvedge.jvici.ViciClient;
-import io.selvedge.jvici.ViciEvents;
-import io.selvedge.jvici.ViciRefusal;
+import io.selvedge.jvici.ViciCommandException;
+import io.selvedge.jvici.ViciMessage;
+import io.selvedge.jvici.ViciSubscription;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpsecResource;
@@ -21,18 +21,20 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * An {@link IpsecBackend} for one strongSwan daemon with its own tunnel device. Adopts a running daemon or starts a new one. Closing this object leaves the daemon and its tunnels running. Thread-safe; calls to the daemon are serialized.
+ * An {@link IpsecBackend} for one strongSwan daemon with its own tunnel device. Adopts a running
+ * daemon or starts a new one. Closing this object leaves the daemon and its tunnels running.
+ * Thread-safe; calls to the daemon are serialized.
  */
 public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final List<String> EVENTS =
             List.of("ike-updown", "child-updown", "ike-rekey", "child-rekey");
 
-    private final Charon charon;
+    private final CharonDaemon charon;
     private final ViciClient vici;
-    private final ViciEvents events;
+    private final ViciSubscription events;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private final List<Runnable> returnListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> reconnectListeners = new CopyOnWriteArrayList<>();
 
     /**
      * This node's IKE keys by strongSwan key ID. The next field maps resource keys to those IDs.
@@ -41,7 +43,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
 
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
 
-    public CharonIpsec(Charon charon, Collection<OwnIkeKey> keys) {
+    public CharonIpsec(CharonDaemon charon, Collection<OwnIkeKey> keys) {
         this.charon = charon;
         for (var key : keys) {
             String id = KeyId.of(key.publicKey());
@@ -52,21 +54,21 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         events = vici.listen(EVENTS, new Listener());
     }
 
-    private final class Listener implements ViciEvents.Listener {
-        private boolean known;
+    private final class Listener implements ViciSubscription.Listener {
+        private boolean connectedBefore;
 
         @Override
-        public void event(String name, Message message) {
+        public void event(String name, ViciMessage message) {
             listeners.forEach(Runnable::run);
         }
 
         @Override
         public void connected() {
             listeners.forEach(Runnable::run);
-            if (known) {
-                returnListeners.forEach(Runnable::run);
+            if (connectedBefore) {
+                reconnectListeners.forEach(Runnable::run);
             }
-            known = true;
+            connectedBefore = true;
         }
     }
 
@@ -78,8 +80,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     @Override
     public SortedSet<String> observe() throws IOException {
         charon.log().trim();
-        charon.requireStates();
-        ready();
+        charon.killIfXfrmFlushed();
+        ensureResponsive();
         var observed = new TreeSet<String>();
         for (String id : vici.call("get-keys").texts("keys")) {
             var key = keysById.get(id);
@@ -88,7 +90,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             }
         }
         for (String name : vici.call("get-conns").texts("conns")) {
-            if (ConnectionNames.isConnection(name)) {
+            if (ConnectionNames.isManaged(name)) {
                 observed.add("connection " + name);
             }
         }
@@ -96,150 +98,159 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     /**
-     * Ensures that the daemon responds. Tries the existing VICI connection first, and inspects the process only if that fails or a health check is due.
+     * Ensures that the daemon responds. Tries the existing VICI connection first, and inspects the
+     * process only if that fails or a health check is due.
      */
-    private void ready() throws IOException {
-        if (charon.isSuspect()) {
+    private void ensureResponsive() throws IOException {
+        if (charon.needsHealthCheck()) {
             charon.ensureRunning();
         }
         try {
             vici.call("version");
-            charon.answered();
-        } catch (IOException away) {
+            charon.markResponsive();
+        } catch (IOException unreachable) {
             charon.ensureRunning();
         }
     }
 
     /**
-     * Loads keys, then loads connections, and then applies removals. A change that the daemon rejects does not block the remaining changes. Removing a connection does not delete its SAs.
+     * Loads keys, then loads connections, and then applies removals. A change that the daemon
+     * rejects does not block the remaining changes. Removing a connection does not delete its SAs.
      */
     @Override
     public void apply(Diff<IpsecResource> diff) throws IOException {
-        ready();
+        ensureResponsive();
         var esp = charon.esp();
-        var refused = new ArrayList<String>();
+        var rejected = new ArrayList<String>();
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.OwnKey key) {
-                attempt(refused, key.key(), () -> load(key));
+                attempt(rejected, key.key(), () -> load(key));
             }
         }
-        int loaded = diff.add().isEmpty() ? 0 : staying(diff);
+        int loaded = diff.add().isEmpty() ? 0 : countRemainingConnections(diff);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
                 var message = ConnectionMessage.of(connection, charon.settings(), esp, loaded++);
-                attempt(refused, connection.key(), () -> vici.call("load-conn", message));
+                attempt(rejected, connection.key(), () -> vici.call("load-conn", message));
             }
         }
         for (String key : diff.remove()) {
-            attempt(refused, key, () -> remove(key));
+            attempt(rejected, key, () -> remove(key));
         }
-        if (!refused.isEmpty()) {
+        if (!rejected.isEmpty()) {
             throw new IOException(
                     "the IKE daemon rejected %d of %d changes: %s"
-                            .formatted(refused.size(), diff.size(), String.join("; ", refused)));
+                            .formatted(rejected.size(), diff.size(), String.join("; ", rejected)));
         }
     }
 
-    private int staying(Diff<IpsecResource> diff) throws IOException {
+    private int countRemainingConnections(Diff<IpsecResource> diff) throws IOException {
         return (int)
                 vici.call("get-conns").texts("conns").stream()
                         .filter(name -> !diff.remove().contains("connection " + name))
                         .count();
     }
 
-    private interface Step {
+    private interface ViciCall {
         void run() throws IOException;
     }
 
-    private static void attempt(List<String> refused, String what, Step step) throws IOException {
+    private static void attempt(List<String> rejected, String resourceKey, ViciCall step)
+            throws IOException {
         try {
             step.run();
-        } catch (ViciRefusal refusal) {
-            refused.add(what + ": " + refusal.getMessage());
+        } catch (ViciCommandException rejection) {
+            rejected.add(resourceKey + ": " + rejection.getMessage());
         }
     }
 
     private void load(IpsecResource.OwnKey key) throws IOException {
         String id = idsByKey.get(key.key());
-        var own = id == null ? null : keysById.get(id);
-        if (own == null) {
-            throw new ViciRefusal("load-key", "this node does not have the matching private key; enroll the node again");
+        var keyPair = id == null ? null : keysById.get(id);
+        if (keyPair == null) {
+            throw new ViciCommandException(
+                    "load-key",
+                    "this node does not have the matching private key; enroll the node again");
         }
         var request =
-                Message.builder()
+                ViciMessage.builder()
                         .put("type", "any")
-                        .put("data", own.privateKey().toArray())
+                        .put("data", keyPair.privateKey().toArray())
                         .build();
         String loaded = vici.call("load-key", request).text("id", "");
         if (!loaded.equals(id)) {
-            vici.call("unload-key", Message.builder().put("id", loaded).build());
-            throw new ViciRefusal(
-                    "load-key", "the private key in ike.key does not match the public key " + own.publicKey());
+            vici.call("unload-key", ViciMessage.builder().put("id", loaded).build());
+            throw new ViciCommandException(
+                    "load-key",
+                    "the private key in ike.key does not match the public key "
+                            + keyPair.publicKey());
         }
     }
 
     private void remove(String key) throws IOException {
         if (key.startsWith("connection ")) {
             String name = key.substring("connection ".length());
-            vici.call("unload-conn", Message.builder().put("name", name).build());
+            vici.call("unload-conn", ViciMessage.builder().put("name", name).build());
             return;
         }
         String id = idsByKey.get(key);
         if (id == null) {
-            throw new ViciRefusal("unload-key", "the key does not belong to this node");
+            throw new ViciCommandException("unload-key", "the key does not belong to this node");
         }
-        vici.call("unload-key", Message.builder().put("id", id).build());
+        vici.call("unload-key", ViciMessage.builder().put("id", id).build());
     }
 
     @Override
-    public List<IkeSa> associations() throws IOException {
-        var associations = new ArrayList<IkeSa>();
+    public List<IkeSa> listSas() throws IOException {
+        var sas = new ArrayList<IkeSa>();
         try {
-            for (var event : listed()) {
-                associations.addAll(AssociationReader.read(event));
+            for (var event : streamSas()) {
+                sas.addAll(IkeSaParser.read(event));
             }
-            charon.routing().keep(associations, charon::esp);
-            charon.carried(
-                    associations.stream()
+            charon.routing().repairIfDue(sas, charon::esp);
+            charon.recordPacketCount(
+                    sas.stream()
                             .flatMap(each -> each.children().stream())
                             .mapToLong(child -> child.packetsIn() + child.packetsOut())
                             .sum());
-        } catch (IOException away) {
+        } catch (IOException unreachable) {
             if (charon.process() != null) {
-                throw away;
+                throw unreachable;
             }
             // Without a daemon process there are no SAs. observe() reports why the daemon fails to
             // start.
         }
-        return associations;
+        return sas;
     }
 
-    private List<Message> listed() throws IOException {
-        if (charon.isSuspect()) {
+    private List<ViciMessage> streamSas() throws IOException {
+        if (charon.needsHealthCheck()) {
             charon.ensureRunning();
         }
         try {
-            var listed = vici.stream("list-sas", "list-sa", Message.EMPTY);
-            charon.answered();
-            return listed;
-        } catch (IOException away) {
+            var saEvents = vici.stream("list-sas", "list-sa", ViciMessage.EMPTY);
+            charon.markResponsive();
+            return saEvents;
+        } catch (IOException unreachable) {
             charon.ensureRunning();
-            return vici.stream("list-sas", "list-sa", Message.EMPTY);
+            return vici.stream("list-sas", "list-sa", ViciMessage.EMPTY);
         }
     }
 
     /**
-     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA is established. An IKE SA whose traffic selectors the peer has narrowed is deleted first, because the daemon would mistake its CHILD_SA for the requested CHILD_SA.
+     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA
+     * is established. An IKE SA whose traffic selectors the peer has narrowed is deleted first,
+     * because the daemon would mistake its CHILD_SA for the requested CHILD_SA.
      */
     @Override
     public void initiate(IpsecResource.Connection connection) throws IOException {
-        var filter = Message.builder().put("ike", connection.name()).build();
+        var filter = ViciMessage.builder().put("ike", connection.name()).build();
         for (var event : vici.stream("list-sas", "list-sa", filter)) {
             for (var sa : event.sections().values()) {
                 if ("CONNECTING".equals(sa.text("state"))) {
                     return;
                 }
-                if (AssociationReader.hasOtherChild(sa, connection)) {
+                if (IkeSaParser.hasMismatchedChild(sa, connection)) {
                     terminate(sa.number("uniqueid"));
                 }
             }
@@ -248,14 +259,14 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     @Override
-    public void widen(IpsecResource.Connection connection) throws IOException {
+    public void initiateTransit(IpsecResource.Connection connection) throws IOException {
         initiate(connection, connection.transitChild());
     }
 
     private void initiate(IpsecResource.Connection connection, String child) throws IOException {
         vici.call(
                 "initiate",
-                Message.builder()
+                ViciMessage.builder()
                         .put("ike", connection.name())
                         .put("child", child)
                         .put("timeout", "-1")
@@ -266,12 +277,12 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     @Override
     public void rekey(long child) throws IOException {
         try {
-            vici.call("rekey", Message.builder().put("child-id", Long.toString(child)).build());
-        } catch (ViciRefusal refusal) {
-            if (associations().stream()
+            vici.call("rekey", ViciMessage.builder().put("child-id", Long.toString(child)).build());
+        } catch (ViciCommandException rejection) {
+            if (listSas().stream()
                     .flatMap(each -> each.children().stream())
                     .anyMatch(each -> each.id() == child)) {
-                throw refusal;
+                throw rejection;
             }
         }
     }
@@ -279,7 +290,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     @Override
     public void terminate(long id) throws IOException {
         var request =
-                Message.builder()
+                ViciMessage.builder()
                         .put("ike-id", Long.toString(id))
                         .put("force", "yes")
                         .put("timeout", "-1")
@@ -287,9 +298,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                         .build();
         try {
             vici.call("terminate", request);
-        } catch (ViciRefusal refusal) {
-            if (associations().stream().anyMatch(association -> association.id() == id)) {
-                throw refusal;
+        } catch (ViciCommandException rejection) {
+            if (listSas().stream().anyMatch(sa -> sa.id() == id)) {
+                throw rejection;
             }
         }
     }
@@ -300,13 +311,11 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     @Override
-    public void onReturn(Runnable listener) {
-        returnListeners.add(listener);
+    public void onReconnect(Runnable listener) {
+        reconnectListeners.add(listener);
     }
 
-    /**
-     * Closes the VICI connections. The daemon continues to run.
-     */
+    /** Closes the VICI connections. The daemon continues to run. */
     @Override
     public void close() {
         events.close();

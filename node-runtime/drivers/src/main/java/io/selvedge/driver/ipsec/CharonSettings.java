@@ -10,14 +10,18 @@ import java.util.stream.Stream;
 
 /**
  * The executable, file locations, ports and routing settings of one IKE daemon.
- * @param directory the daemon's own directory for its configuration, socket, log and PID file; it must be short, because Unix socket paths are limited to 107 bytes
+ *
+ * @param directory the daemon's own directory for its configuration, socket, log and PID file; it
+ *     must be short, because Unix socket paths are limited to 107 bytes
  * @param binary the path of charon-systemd
- * @param launcher the prefix for the daemon's command line; if empty, the daemon runs in the namespaces of this process
+ * @param launcher the prefix for the daemon's command line; if empty, the daemon runs in the
+ *     namespaces of this process
  * @param port the IKE port; 0 lets the kernel choose, for a daemon that only initiates
  * @param natPort the port for IKE and ESP in UDP (NAT traversal); 0 lets the kernel choose
  * @param table the routing table in which the daemon installs its tunnel routes
  * @param tablePriority the priority of the routing rule for that table
- * @param device the name of the tunnel device; with userspace ESP, daemons number their devices in start order
+ * @param device the name of the tunnel device; with userspace ESP, daemons number their devices in
+ *     start order
  */
 public record CharonSettings(
         Path directory,
@@ -29,53 +33,57 @@ public record CharonSettings(
         int tablePriority,
         String device) {
     /**
-     * A routing rule priority before the main table, so that tunnel routes take precedence over the fail-closed routes.
+     * A routing rule priority before the main table, so that tunnel routes take precedence over the
+     * fail-closed routes.
      */
     private static final int BEFORE_MAIN = 220;
 
     /**
-     * A routing rule priority after the main table. The fail-closed routes stop normal traffic earlier, so only probes reach this rule.
+     * A routing rule priority after the main table. The fail-closed routes stop normal traffic
+     * earlier, so only probes reach this rule.
      */
     private static final int AFTER_MAIN = 40_000;
 
-    private static final int SOCKET_PATH_MAX = 107;
+    private static final int MAX_SOCKET_PATH_LENGTH = 107;
 
-    /**
-     * The name of the strongSwan plugin that implements ESP in userspace.
-     */
+    /** The name of the strongSwan plugin that implements ESP in userspace. */
     static final String LIBIPSEC = "kernel-libipsec";
 
     public CharonSettings {
         directory = directory.toAbsolutePath();
         launcher = List.copyOf(launcher);
         int length = directory.resolve("charon.vici").toString().length();
-        if (length > SOCKET_PATH_MAX) {
+        if (length > MAX_SOCKET_PATH_LENGTH) {
             throw new IllegalArgumentException(
-                    ("the socket path %s/charon.vici has %d characters, but the" + " limit for Unix sockets is %d; use a shorter data-dir")
-                            .formatted(directory, length, SOCKET_PATH_MAX));
+                    ("the socket path %s/charon.vici has %d characters, but the"
+                                    + " limit for Unix sockets is %d; use a shorter data-dir")
+                            .formatted(directory, length, MAX_SOCKET_PATH_LENGTH));
         }
     }
 
     /**
-     * Creates settings for a single daemon that handles all tunnels and accepts connections on the standard IKE ports.
+     * Creates settings for a single daemon that handles all tunnels and accepts connections on the
+     * standard IKE ports.
      */
     public CharonSettings(Path directory, Path binary, List<String> launcher) {
         this(directory, binary, launcher, 500, 4500, 220, BEFORE_MAIN, HostConfig.RELAY_DEVICE);
     }
 
     /**
-     * Returns the settings for a connector's main daemon, which runs in this process's network namespace and stores its files under the node's data directory.
+     * Returns the settings for a connector's main daemon, which runs in this process's network
+     * namespace and stores its files under the node's data directory.
      */
     public static CharonSettings connector(Path dataDir, Path binary) {
-        return new CharonSettings(below(dataDir, "charon"), binary, List.of());
+        return new CharonSettings(daemonDir(dataDir, "charon"), binary, List.of());
     }
 
     /**
-     * Returns the settings for one of a connector's worker daemons, each of which accepts connections on its own port.
+     * Returns the settings for one of a connector's worker daemons, each of which accepts
+     * connections on its own port.
      */
     public static CharonSettings worker(Path dataDir, Path binary, IkeWorker worker) {
         return new CharonSettings(
-                below(dataDir, "ike-" + worker.number()),
+                daemonDir(dataDir, "ike-" + worker.number()),
                 binary,
                 List.of(),
                 0,
@@ -97,11 +105,12 @@ public record CharonSettings(
     }
 
     /**
-     * Returns the settings for the daemon that initiates a node's tunnels to its connectors. This daemon accepts no incoming connections.
+     * Returns the settings for the daemon that initiates a node's tunnels to its connectors. This
+     * daemon accepts no incoming connections.
      */
     public static CharonSettings relay(Path dataDir, Path binary) {
         return new CharonSettings(
-                below(dataDir, "charon"),
+                daemonDir(dataDir, "charon"),
                 binary,
                 List.of(),
                 0,
@@ -112,11 +121,12 @@ public record CharonSettings(
     }
 
     /**
-     * Returns the settings for the daemon that handles a node's direct tunnels to its peers. These tunnels get traffic only through an explicit path route.
+     * Returns the settings for the daemon that handles a node's direct tunnels to its peers. These
+     * tunnels get traffic only through an explicit path route.
      */
     public static CharonSettings direct(Path dataDir, Path binary) {
         return new CharonSettings(
-                below(dataDir, "direct"),
+                daemonDir(dataDir, "direct"),
                 binary,
                 List.of(),
                 500,
@@ -126,7 +136,7 @@ public record CharonSettings(
                 HostConfig.DIRECT_DEVICE);
     }
 
-    private static Path below(Path dataDir, String daemon) {
+    private static Path daemonDir(Path dataDir, String daemon) {
         return dataDir.toAbsolutePath().resolve(daemon);
     }
 
@@ -143,7 +153,8 @@ public record CharonSettings(
     }
 
     /**
-     * Returns the file for the daemon's standard output and standard error, which has the messages written while its log is not open.
+     * Returns the file for the daemon's standard output and standard error, which has the messages
+     * written while its log is not open.
      */
     Path output() {
         return directory.resolve("charon.out");
@@ -154,16 +165,18 @@ public record CharonSettings(
     }
 
     /**
-     * Returns the {@code if_id} of the daemon's XFRM interface. The value is high, to avoid IDs that other programs allocate sequentially.
+     * Returns the {@code if_id} of the daemon's XFRM interface. The value is high, to avoid IDs
+     * that other programs allocate sequentially.
      */
     int interfaceId() {
         return 0x5e1e0000 + table;
     }
 
     /**
-     * Renders strongswan.conf. The plugin order matters, because the first plugin that supports encryption is used.
+     * Renders strongswan.conf. The plugin order matters, because the first plugin that supports
+     * encryption is used.
      */
-    String text(Esp esp) {
+    String renderConfig(EspBackend esp) {
         return """
         # Generated by Selvedge each time it starts the daemon. Manual changes are overwritten.
         swanctl {
@@ -218,7 +231,7 @@ public record CharonSettings(
         }
         """
                 .formatted(
-                        esp == Esp.KERNEL ? "" : LIBIPSEC + " ",
+                        esp == EspBackend.KERNEL ? "" : LIBIPSEC + " ",
                         port,
                         natPort,
                         table,

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.jvici.Message;
+import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -13,50 +13,48 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.zip.CRC32;
 
-/**
- * Builds the VICI {@code load-conn} request for a planned IPsec connection.
- */
+/** Builds the VICI {@code load-conn} request for a planned IPsec connection. */
 final class ConnectionMessage {
     private static final String IKE_PROPOSAL = "aes256gcm16-prfsha256-ecp256";
     private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
     private static final int REKEY_SECONDS = 4 * 3600;
 
-    /**
-     * The bit fields of a reqid for userspace ESP. The low 16 bits identify the peer.
-     */
-    private static final int OWN = 0x8000_0000;
+    /** The bit fields of a reqid for userspace ESP. The low 16 bits identify the peer. */
+    private static final int REQID_OWN = 0x8000_0000;
 
-    private static final int RELAYED = 0xc000_0000;
-    private static final int CHECKSUM = 0x3fff_0000;
+    private static final int REQID_RELAYED = 0xc000_0000;
+    private static final int REQID_CHECKSUM_MASK = 0x3fff_0000;
 
     private ConnectionMessage() {}
 
     /**
      * Returns the {@code load-conn} request for a connection.
+     *
      * @param esp the ESP backend of the running daemon
      * @param loaded the number of connections that the daemon has already loaded
      */
-    static Message of(Connection connection, CharonSettings daemon, Esp esp, int loaded) {
-        return Message.builder()
+    static ViciMessage of(
+            Connection connection, CharonSettings daemon, EspBackend esp, int loaded) {
+        return ViciMessage.builder()
                 .section(
                         connection.name(),
                         settings(
                                 connection,
                                 daemon.natPort(),
-                                WildcardAddress.after(loaded),
+                                WildcardAddress.forNextConnection(loaded),
                                 children(connection, daemon, esp)))
                 .build();
     }
 
-    private static Message settings(
-            Connection connection, int natPort, WildcardAddress any, Message children) {
-        boolean anywhere = connection.remoteAddresses().isEmpty();
+    private static ViciMessage settings(
+            Connection connection, int natPort, WildcardAddress wildcard, ViciMessage children) {
+        boolean anyRemote = connection.remoteAddresses().isEmpty();
         var remote =
-                anywhere
-                        ? any.remote()
+                anyRemote
+                        ? wildcard.remote()
                         : connection.remoteAddresses().stream().map(IpAddress::toString).toList();
         var settings =
-                Message.builder()
+                ViciMessage.builder()
                         .put("version", "2")
                         .list("remote_addrs", remote)
                         .list("proposals", List.of(IKE_PROPOSAL))
@@ -71,13 +69,14 @@ final class ConnectionMessage {
                         .section("children", children);
         if (connection.localAddress() != null) {
             settings.list("local_addrs", List.of(connection.localAddress().toString()));
-        } else if (anywhere) {
-            settings.list("local_addrs", any.local());
+        } else if (anyRemote) {
+            settings.list("local_addrs", wildcard.local());
         } else if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
-            settings.list("local_addrs", List.of("127.0.0.1")); // Charon cannot select a source address
-                                                                // for loopback.
+            settings.list(
+                    "local_addrs", List.of("127.0.0.1")); // Charon cannot select a source address
+            // for loopback.
         }
-        if (!anywhere) {
+        if (!anyRemote) {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
             if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
                 // When sending from port 500, charon omits the non-ESP marker that any other port
@@ -89,15 +88,19 @@ final class ConnectionMessage {
     }
 
     /**
-     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the connection name.
-     * <p>The offset makes the IKE settings of connections differ. Charon reuses an IKE SA that has equal settings, so a connection that differs only in its traffic selectors would get its CHILD_SA inside the old connection's IKE SA and be deleted with it.
+     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the
+     * connection name.
+     *
+     * <p>The offset makes the IKE settings of connections differ. Charon reuses an IKE SA that has
+     * equal settings, so a connection that differs only in its traffic selectors would get its
+     * CHILD_SA inside the old connection's IKE SA and be deleted with it.
      */
     static int rekeySeconds(String name) {
         return REKEY_SECONDS + Math.floorMod(name.hashCode(), 1800);
     }
 
-    private static Message auth(String id, io.selvedge.model.IkeKey key) {
-        return Message.builder()
+    private static ViciMessage auth(String id, io.selvedge.model.IkeKey key) {
+        return ViciMessage.builder()
                 .put("auth", "pubkey")
                 .put("id", id)
                 .listBytes("pubkeys", List.of(key.spki().toArray()))
@@ -105,9 +108,11 @@ final class ConnectionMessage {
     }
 
     /**
-     * Builds the CHILD_SA configurations of a connection. The daemon must not restart the transit CHILD_SA by itself, because the newest CHILD_SA would receive all traffic.
+     * Builds the CHILD_SA configurations of a connection. The daemon must not restart the transit
+     * CHILD_SA by itself, because the newest CHILD_SA would receive all traffic.
      */
-    private static Message children(Connection connection, CharonSettings daemon, Esp esp) {
+    private static ViciMessage children(
+            Connection connection, CharonSettings daemon, EspBackend esp) {
         var all = new TreeMap<String, Selectors>();
         all.put(
                 connection.child(),
@@ -115,10 +120,10 @@ final class ConnectionMessage {
         if (connection.transit() != null) {
             all.put(connection.transitChild(), connection.transit());
         }
-        var children = Message.builder();
+        var children = ViciMessage.builder();
         all.forEach((name, selectors) -> {
             var child = child(selectors, connection.initiator() && name.equals(connection.child()));
-            if (esp == Esp.KERNEL) {
+            if (esp == EspBackend.KERNEL) {
                 XfrmChildConfig.add(child, connection, selectors.remote(), daemon.interfaceId());
             } else {
                 child.put("reqid", Integer.toUnsignedString(reqid(selectors)));
@@ -130,25 +135,32 @@ final class ConnectionMessage {
 
     /**
      * Computes the reqid, which links an IPsec policy to its SA.
-     * <p>Before version 5.9.12, strongSwan can assign the same reqid to different CHILD_SAs (strongSwan issue 1855), so Selvedge assigns all reqids. Equal traffic selectors get equal reqids. The peer's address is included because a checksum alone would collide among thousands of peers.
+     *
+     * <p>Before version 5.9.12, strongSwan can assign the same reqid to different CHILD_SAs
+     * (strongSwan issue 1855), so Selvedge assigns all reqids. Equal traffic selectors get equal
+     * reqids. The peer's address is included because a checksum alone would collide among thousands
+     * of peers.
      */
     private static int reqid(Selectors selectors) {
         var sum = new CRC32();
         sum.update(
                 (selectors(selectors.local()) + " " + selectors(selectors.remote()))
                         .getBytes(StandardCharsets.UTF_8));
-        int kind = selectors.local().stream().anyMatch(XfrmChildConfig::isAddress) ? OWN : RELAYED;
+        int kind =
+                selectors.local().stream().anyMatch(XfrmChildConfig::isSingleAddress)
+                        ? REQID_OWN
+                        : REQID_RELAYED;
         int peer =
                 selectors.remote().stream()
-                        .filter(XfrmChildConfig::isAddress)
+                        .filter(XfrmChildConfig::isSingleAddress)
                         .findFirst()
-                        .map(XfrmChildConfig::end)
+                        .map(XfrmChildConfig::low16Bits)
                         .orElse(0);
-        return kind | ((int) sum.getValue() & CHECKSUM) | peer;
+        return kind | ((int) sum.getValue() & REQID_CHECKSUM_MASK) | peer;
     }
 
-    private static Message.Builder child(Selectors selectors, boolean restarts) {
-        return Message.builder()
+    private static ViciMessage.Builder child(Selectors selectors, boolean restarts) {
+        return ViciMessage.builder()
                 .list("local_ts", selectors(selectors.local()))
                 .list("remote_ts", selectors(selectors.remote()))
                 .list("esp_proposals", List.of(ESP_PROPOSAL))

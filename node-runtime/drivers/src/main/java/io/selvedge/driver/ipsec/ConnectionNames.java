@@ -5,14 +5,15 @@ package io.selvedge.driver.ipsec;
 import java.util.regex.Pattern;
 
 /**
- * Distinguishes Selvedge's connections in the IKE daemon, whose names end in a hash, from foreign connections.
+ * Distinguishes Selvedge's connections in the IKE daemon, whose names end in a hash, from foreign
+ * connections.
  */
 final class ConnectionNames {
-    private static final Pattern CONNECTION = Pattern.compile(".+-[0-9a-f]{24}");
+    private static final Pattern MANAGED_NAME = Pattern.compile(".+-[0-9a-f]{24}");
 
     private ConnectionNames() {}
 
-    static boolean isConnection(String name) {
-        return CONNECTION.matcher(name).matches();
+    static boolean isManaged(String name) {
+        return MANAGED_NAME.matcher(name).matches();
     }
 }

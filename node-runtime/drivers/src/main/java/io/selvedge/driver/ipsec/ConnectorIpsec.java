@@ -19,55 +19,59 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link IpsecBackend} of a connector, which combines the SAs of the main IKE daemon with those of the worker daemons. Only the main daemon initiates connections. Not thread-safe.
+ * The {@link IpsecBackend} of a connector, which combines the SAs of the main IKE daemon with those
+ * of the worker daemons. Only the main daemon initiates connections. Not thread-safe.
  */
 public final class ConnectorIpsec implements IpsecBackend {
     private final IpsecBackend main;
-    private final Map<IkeWorker, WorkerClient> workers = new LinkedHashMap<>();
+    private final Map<IkeWorker, IkeWorkerClient> workers = new LinkedHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    public ConnectorIpsec(Charon main, SequencedMap<IkeWorker, Charon> workers, OwnIkeKey key) {
+    public ConnectorIpsec(
+            CharonDaemon main, SequencedMap<IkeWorker, CharonDaemon> workers, OwnIkeKey key) {
         this.main = new CharonIpsec(main, List.of(key));
         Runnable changed = () -> listeners.forEach(Runnable::run);
         this.main.onChange(changed);
         workers.forEach((worker, charon) ->
                 this.workers.put(
                         worker,
-                        new WorkerClient(
+                        new IkeWorkerClient(
                                 charon,
                                 workers.lastEntry().getValue(),
                                 key,
-                                opened -> opened.onChange(changed))));
+                                backend -> backend.onChange(changed))));
     }
 
     @Override
-    public List<IkeSa> associations() throws IOException {
-        var all = new ArrayList<>(main.associations());
+    public List<IkeSa> listSas() throws IOException {
+        var all = new ArrayList<>(main.listSas());
         for (var worker : workers.entrySet()) {
-            worker.getValue().associations().forEach(each -> all.add(each.in(worker.getKey())));
+            worker.getValue().listSas().forEach(each -> all.add(each.withWorker(worker.getKey())));
         }
         return all;
     }
 
     @Override
     public void rekey(long child) throws IOException {
-        var holder = holder(child);
-        if (holder != null) {
-            holder.rekey(Integer.toUnsignedLong((int) child));
+        var owningBackend = owningBackend(child);
+        if (owningBackend != null) {
+            owningBackend.rekey(Integer.toUnsignedLong((int) child));
         }
     }
 
     @Override
     public void terminate(long id) throws IOException {
-        var holder = holder(id);
-        if (holder != null) {
-            holder.terminate(Integer.toUnsignedLong((int) id));
+        var owningBackend = owningBackend(id);
+        if (owningBackend != null) {
+            owningBackend.terminate(Integer.toUnsignedLong((int) id));
         }
     }
 
-    private @Nullable IpsecBackend holder(long id) {
+    private @Nullable IpsecBackend owningBackend(long id) {
         var worker = IkeSa.workerOf(id);
-        return worker == null ? main : Objects.requireNonNull(workers.get(worker)).answering();
+        return worker == null
+                ? main
+                : Objects.requireNonNull(workers.get(worker)).clientIfResponsive();
     }
 
     @Override
@@ -76,8 +80,8 @@ public final class ConnectorIpsec implements IpsecBackend {
     }
 
     @Override
-    public void onReturn(Runnable listener) {
-        main.onReturn(listener);
+    public void onReconnect(Runnable listener) {
+        main.onReconnect(listener);
     }
 
     @Override
@@ -101,7 +105,7 @@ public final class ConnectorIpsec implements IpsecBackend {
     }
 
     @Override
-    public void widen(IpsecResource.Connection connection) throws IOException {
-        main.widen(connection);
+    public void initiateTransit(IpsecResource.Connection connection) throws IOException {
+        main.initiateTransit(connection);
     }
 }

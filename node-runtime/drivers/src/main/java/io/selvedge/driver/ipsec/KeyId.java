@@ -10,7 +10,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * Computes strongSwan's ID for a public key: the hexadecimal SHA-1 hash of the subjectPublicKey bits (RFC 5280, 4.2.1.2, method 1). The ID is used only for lookups, not for authentication.
+ * Computes strongSwan's ID for a public key: the hexadecimal SHA-1 hash of the subjectPublicKey
+ * bits (RFC 5280, 4.2.1.2, method 1). The ID is used only for lookups, not for authentication.
  */
 final class KeyId {
     private static final int SEQUENCE = 0x30;
@@ -21,26 +22,25 @@ final class KeyId {
     static String of(IkeKey key) {
         var info = ByteBuffer.wrap(key.spki().toArray());
         try {
-            enter(info, SEQUENCE);
-            int algorithm = enter(info, SEQUENCE);
+            readHeader(info, SEQUENCE);
+            int algorithm = readHeader(info, SEQUENCE);
             info.position(info.position() + algorithm);
-            byte[] bits = new byte[enter(info, BIT_STRING) - 1];
+            byte[] bits = new byte[readHeader(info, BIT_STRING) - 1];
             info.get();
             info.get(bits);
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bits));
         } catch (BufferUnderflowException
                 | NegativeArraySizeException
                 | IllegalArgumentException malformed) {
-            throw new IllegalArgumentException("the key is not a valid DER SubjectPublicKeyInfo: " + key, malformed);
+            throw new IllegalArgumentException(
+                    "the key is not a valid DER SubjectPublicKeyInfo: " + key, malformed);
         } catch (NoSuchAlgorithmException impossible) {
             throw new AssertionError(impossible);
         }
     }
 
-    /**
-     * Reads the header of a DER element and returns the length of its content in bytes.
-     */
-    private static int enter(ByteBuffer der, int tag) {
+    /** Reads the header of a DER element and returns the length of its content in bytes. */
+    private static int readHeader(ByteBuffer der, int tag) {
         int found = Byte.toUnsignedInt(der.get());
         if (found != tag) {
             throw new IllegalArgumentException("expected DER tag " + tag + " but found " + found);

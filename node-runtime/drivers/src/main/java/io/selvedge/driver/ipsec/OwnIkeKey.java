@@ -11,15 +11,17 @@ import java.nio.file.Path;
 
 /**
  * An IKE key pair of this node.
+ *
  * @param privateKey the private key in PKCS#8 format, encoded as DER or PEM
  */
 public record OwnIkeKey(IkeKey publicKey, Bytes privateKey) {
 
     /**
-     * Reads the private key from a file. Whether it matches the public key is verified only when it is loaded into the IKE daemon.
+     * Reads the private key from a file. Whether it matches the public key is verified only when it
+     * is loaded into the IKE daemon.
      */
     public static OwnIkeKey read(Path file, IkeKey publicKey) throws IOException {
-        return new OwnIkeKey(publicKey, Bytes.of(SecretFile.read(file, SecretFile.KEY_MAX)));
+        return new OwnIkeKey(publicKey, Bytes.of(SecretFile.read(file, SecretFile.MAX_KEY_BYTES)));
     }
 
     IpsecResource.OwnKey resource() {

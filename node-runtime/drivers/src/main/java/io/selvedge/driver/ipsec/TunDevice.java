@@ -9,48 +9,47 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * Checks access to {@code /dev/net/tun}, which userspace ESP requires.
- */
+/** Checks access to {@code /dev/net/tun}, which userspace ESP requires. */
 final class TunDevice {
-    private static final Path NODE = Path.of("/dev/net/tun");
+    private static final Path DEVICE_NODE = Path.of("/dev/net/tun");
 
     private TunDevice() {}
 
-    /**
-     * Creates the TUN device node if it is missing, and verifies that it can be opened.
-     */
+    /** Creates the TUN device node if it is missing, and verifies that it can be opened. */
     static void require() throws IOException {
-        if (!Files.exists(NODE)) {
-            Files.createDirectories(NODE.getParent());
-            make();
+        if (!Files.exists(DEVICE_NODE)) {
+            Files.createDirectories(DEVICE_NODE.getParent());
+            createNode();
         }
-        try (var tun = FileChannel.open(NODE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (var tun =
+                FileChannel.open(DEVICE_NODE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             assert tun.isOpen();
-        } catch (IOException refused) {
+        } catch (IOException failure) {
             throw new IOException(
-                    ("failed to open %s (%s); run 'modprobe tun', or give the" + " container access to the device")
-                            .formatted(NODE, refused.getMessage()),
-                    refused);
+                    ("failed to open %s (%s); run 'modprobe tun', or give the"
+                                    + " container access to the device")
+                            .formatted(DEVICE_NODE, failure.getMessage()),
+                    failure);
         }
     }
 
-    private static void make() throws IOException {
+    private static void createNode() throws IOException {
         var mknod =
-                new ProcessBuilder("mknod", "-m", "600", NODE.toString(), "c", "10", "200")
+                new ProcessBuilder("mknod", "-m", "600", DEVICE_NODE.toString(), "c", "10", "200")
                         .redirectErrorStream(true)
                         .start();
-        String said =
+        String output =
                 new String(mknod.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         try {
             if (mknod.waitFor() != 0) {
                 throw new IOException(
-                        ("%s does not exist and cannot be created (%s); give the" + " container access to the device")
-                                .formatted(NODE, said));
+                        ("%s does not exist and cannot be created (%s); give the"
+                                        + " container access to the device")
+                                .formatted(DEVICE_NODE, output));
             }
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while creating " + NODE, stopped);
+            throw new IOException("interrupted while creating " + DEVICE_NODE, stopped);
         }
     }
 }

@@ -8,29 +8,36 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The address lists that make a responder connection accept IKE from any remote address on any local address.
- * <p>For each IKE_SA_INIT, strongSwan sorts all connections by how closely their addresses match, which takes quadratic time for connections that match equally well. Later connections therefore express the same wildcard with longer prefixes. They rank as a closer match and are compared only with connections of the same rank.
+ * The address lists that make a responder connection accept IKE from any remote address on any
+ * local address.
+ *
+ * <p>For each IKE_SA_INIT, strongSwan sorts all connections by how closely their addresses match,
+ * which takes quadratic time for connections that match equally well. Later connections therefore
+ * express the same wildcard with longer prefixes. They rank as a closer match and are compared only
+ * with connections of the same rank.
+ *
  * @param local the value of {@code local_addrs}
  * @param remote the value of {@code remote_addrs}
  */
 record WildcardAddress(List<String> local, List<String> remote) {
-    /**
-     * The number of connections that share one rank, and therefore the same wildcard prefixes.
-     */
-    static final int ALIKE = 256;
+    /** The number of connections that share one rank, and therefore the same wildcard prefixes. */
+    static final int CONNECTIONS_PER_RANK = 256;
 
     /**
-     * The highest rank. Above it, matching the additional prefixes would cost as much time as the ranking saves.
+     * The highest rank. Above it, matching the additional prefixes would cost as much time as the
+     * ranking saves.
      */
-    static final int RANK_MAX = 7;
+    static final int MAX_RANK = 7;
 
-    private static final List<Cidr> ALL = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
+    private static final List<Cidr> DEFAULT_PREFIXES =
+            List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
     /**
-     * Returns the wildcard addresses for the next connection of a daemon that has already loaded the given number of connections.
+     * Returns the wildcard addresses for the next connection of a daemon that has already loaded
+     * the given number of connections.
      */
-    static WildcardAddress after(int connections) {
-        int rank = Math.min(connections / ALIKE, RANK_MAX);
+    static WildcardAddress forNextConnection(int connections) {
+        int rank = Math.min(connections / CONNECTIONS_PER_RANK, MAX_RANK);
         // In strongSwan's ranking, one bit of the remote prefix counts as much as two bits of the
         // local prefix.
         return new WildcardAddress(inPrefixesOf(rank % 2), inPrefixesOf(rank / 2));
@@ -38,7 +45,7 @@ record WildcardAddress(List<String> local, List<String> remote) {
 
     private static List<String> inPrefixesOf(int bits) {
         var prefixes =
-                ALL.stream()
+                DEFAULT_PREFIXES.stream()
                         .filter(_ -> bits > 0)
                         .flatMap(all ->
                                 LongStream.range(0, all.blocks(bits))

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.jvici.Message;
+import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.nio.ByteBuffer;
@@ -12,41 +12,56 @@ import java.util.zip.CRC32;
 
 /**
  * Adds the settings that kernel ESP (XFRM) needs to a CHILD_SA configuration.
- * <p>The kernel checks a decrypted packet against the single best inbound policy for its addresses, and drops the packet if it arrived through another peer's tunnel. This happens when several connectors can relay the same traffic. Each relaying peer therefore gets its own packet mark, which its SAs set and its policies require. Without relaying peers, no packets are marked. See ADR 5.
+ *
+ * <p>The kernel checks a decrypted packet against the single best inbound policy for its addresses,
+ * and drops the packet if it arrived through another peer's tunnel. This happens when several
+ * connectors can relay the same traffic. Each relaying peer therefore gets its own packet mark,
+ * which its SAs set and its policies require. Without relaying peers, no packets are marked. See
+ * ADR 5.
  */
 final class XfrmChildConfig {
     /**
-     * The packet mark bits used for IPsec. They do not overlap the bits used by kube-proxy, Calico and portmap.
+     * The packet mark bits used for IPsec. They do not overlap the bits used by kube-proxy, Calico
+     * and portmap.
      */
-    private static final int MASK = 0x1fff;
+    private static final int MARK_MASK = 0x1fff;
 
     /**
-     * A bit that is set in every IPsec mark, so that no mark equals a small number that a foreign routing rule might match.
+     * A bit that is set in every IPsec mark, so that no mark equals a small number that a foreign
+     * routing rule might match.
      */
-    private static final int DECRYPTED = 0x1000;
+    private static final int DECRYPTED_BIT = 0x1000;
 
     /**
-     * The number of distinct peer marks, which all fit below the mark bit that the packet filter sets.
+     * The number of distinct peer marks, which all fit below the mark bit that the packet filter
+     * sets.
      */
-    private static final int NUMBERS = 0x7ff;
+    private static final int PEER_MARK_COUNT = 0x7ff;
 
     private XfrmChildConfig() {}
 
     /**
      * Adds the reqid, interface ID and marks to a CHILD_SA configuration.
+     *
      * @param remote the remote traffic selectors of the CHILD_SA
-     * @param device the {@code if_id} of the daemon's XFRM interface
+     * @param interfaceId the {@code if_id} of the daemon's XFRM interface
      */
     static void add(
-            Message.Builder child, Connection connection, SortedSet<Cidr> remote, int device) {
-        boolean passesOn = remote.stream().noneMatch(XfrmChildConfig::isAddress);
+            ViciMessage.Builder child,
+            Connection connection,
+            SortedSet<Cidr> remote,
+            int interfaceId) {
+        boolean relays = remote.stream().noneMatch(XfrmChildConfig::isSingleAddress);
         // Identical policies of two relaying peers must share a reqid. All other peers get distinct
         // reqids, which separates peers that share a NAT.
-        child.put("reqid", Long.toString(passesOn ? device : checksum(connection.remoteId())))
-                .put("if_id_in", Integer.toString(device))
-                .put("if_id_out", Integer.toString(device));
+        child.put("reqid", Long.toString(relays ? interfaceId : checksum(connection.remoteId())))
+                .put("if_id_in", Integer.toString(interfaceId))
+                .put("if_id_out", Integer.toString(interfaceId));
         if (connection.transit() != null) {
-            var mark = "0x%x/0x%x".formatted(DECRYPTED + (passesOn ? number(connection) : 0), MASK);
+            var mark =
+                    "0x%x/0x%x"
+                            .formatted(
+                                    DECRYPTED_BIT + (relays ? peerMark(connection) : 0), MARK_MASK);
             child.put("mark_in", mark).put("set_mark_in", mark);
         }
     }
@@ -58,26 +73,25 @@ final class XfrmChildConfig {
     }
 
     /**
-     * Returns the peer's mark number, from 1 to 2047. It is derived from the peer's fabric address, which is allocated sequentially.
+     * Returns the peer's mark number, from 1 to 2047. It is derived from the peer's fabric address,
+     * which is allocated sequentially.
      */
-    private static int number(Connection connection) {
+    private static int peerMark(Connection connection) {
         long sum =
                 connection.remoteSelectors().stream()
-                        .filter(XfrmChildConfig::isAddress)
-                        .mapToLong(XfrmChildConfig::end)
+                        .filter(XfrmChildConfig::isSingleAddress)
+                        .mapToLong(XfrmChildConfig::low16Bits)
                         .sum();
-        return 1 + (int) (sum % NUMBERS);
+        return 1 + (int) (sum % PEER_MARK_COUNT);
     }
 
-    /**
-     * Returns the low 16 bits of an address.
-     */
-    static int end(Cidr address) {
+    /** Returns the low 16 bits of an address. */
+    static int low16Bits(Cidr address) {
         var bytes = ByteBuffer.wrap(address.base().bytes().toArray());
         return bytes.getChar(bytes.limit() - Character.BYTES);
     }
 
-    static boolean isAddress(Cidr selector) {
+    static boolean isSingleAddress(Cidr selector) {
         return selector.length() == selector.base().bits();
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,17 +15,18 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Manages the XFRM interface of one IKE daemon and its IPsec states and policies, which remain in the kernel when the daemon is killed. Uses ip-xfrm(8). The methods block.
- * @param id the interface's {@code if_id}, which distinguishes managed states and policies from foreign ones
+ * Manages the XFRM interface of one IKE daemon and its IPsec states and policies, which remain in
+ * the kernel when the daemon is killed. Uses ip-xfrm(8). The methods block.
+ *
+ * @param id the interface's {@code if_id}, which distinguishes managed states and policies from
+ *     foreign ones
  */
-record XfrmDevice(Commands host, String name, int id) {
+record XfrmDevice(CommandRunner host, String name, int id) {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-    private static final String WITNESS = "src 192.0.2.1 dst 192.0.2.2";
-    private static final String WITNESS_POLICY = WITNESS + " dir out";
+    private static final String CANARY_ENDPOINTS = "src 192.0.2.1 dst 192.0.2.2";
+    private static final String CANARY_POLICY = CANARY_ENDPOINTS + " dir out";
 
-    /**
-     * The size in bytes of an AES-128-GCM key, including its salt (RFC 4106).
-     */
+    /** The size in bytes of an AES-128-GCM key, including its salt (RFC 4106). */
     private static final int KEY_SIZE = 20;
 
     private static final Pattern STATE =
@@ -35,10 +36,13 @@ record XfrmDevice(Commands host, String name, int id) {
             Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
 
     /**
-     * Recreates the XFRM interface and verifies that the kernel supports all features that tunnels need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The canary states and a canary policy stay installed for {@link #isIntact}.
+     * Recreates the XFRM interface and verifies that the kernel supports all features that tunnels
+     * need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The
+     * canary states and a canary policy stay installed for {@link #isIntact}.
+     *
      * @throws IOException if the kernel lacks a feature, in which case nothing is left installed
      */
-    void make() throws IOException {
+    void create() throws IOException {
 
         var add =
                 List.of(
@@ -63,78 +67,84 @@ record XfrmDevice(Commands host, String name, int id) {
                     new ArrayList<>(
                             List.of(
                                     "xfrm policy add %s if_id %d action block"
-                                            .formatted(WITNESS_POLICY, id),
-                                    witness(WITNESS, "0.0.0.0")));
+                                            .formatted(CANARY_POLICY, id),
+                                    canaryState(CANARY_ENDPOINTS, "0.0.0.0")));
             if (Files.exists(IPV6)) {
-                lines.add(witness("src 2001:db8::1 dst 2001:db8::2", "::"));
+                lines.add(canaryState("src 2001:db8::1 dst 2001:db8::2", "::"));
             }
             lines.add("link set %s up".formatted(name));
             batch(lines);
-            requirePolicies();
-        } catch (IOException cannot) {
+            requirePolicyChecks();
+        } catch (IOException unsupported) {
             remove();
-            throw cannot;
+            throw unsupported;
         }
     }
 
-    private String witness(String ends, String nobody) {
+    private String canaryState(String endpoints, String anyAddress) {
         var key = new byte[KEY_SIZE];
         new SecureRandom().nextBytes(key);
         return "xfrm state add %s proto esp spi %d mode tunnel aead rfc4106(gcm(aes)) 0x%s 128 encap espinudp 4500 4500 %s output-mark 1 mask 1 if_id %2$d"
-                .formatted(ends, id, HexFormat.of().formatHex(key), nobody);
+                .formatted(endpoints, id, HexFormat.of().formatHex(key), anyAddress);
     }
 
     /**
-     * Verifies that IPsec policy checks are enabled. Without them, any peer could spoof any source address.
+     * Verifies that IPsec policy checks are enabled. Without them, any peer could spoof any source
+     * address.
      */
-    private void requirePolicies() throws IOException {
-        var said =
+    private void requirePolicyChecks() throws IOException {
+        var output =
                 host.run(
                         "",
                         "sysctl",
                         "-a",
                         "-r",
                         "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
-        var off = said.lines().filter(line -> !line.endsWith(" 0")).findFirst();
+        var off = output.lines().filter(line -> !line.endsWith(" 0")).findFirst();
         if (off.isPresent()) {
-            throw new IOException("the kernel does not verify the source of IPsec packets because of the sysctl " + off.get());
+            throw new IOException(
+                    "the kernel does not verify the source of IPsec packets because of the sysctl "
+                            + off.get());
         }
     }
 
     /**
-     * Returns whether the canary state and policy still exist. If not, the kernel's XFRM tables were flushed, which the daemon does not notice.
+     * Returns whether the canary state and policy still exist. If not, the kernel's XFRM tables
+     * were flushed, which the daemon does not notice.
      */
     boolean isIntact() throws IOException {
-        var asked =
+        var script =
                 "xfrm state get %s proto esp spi %d%nxfrm policy get %s if_id %2$d%n"
-                        .formatted(WITNESS, id, WITNESS_POLICY);
-        return host.attempt(Map.of(), asked, List.of("ip", "-batch", "-")).exit() == 0;
+                        .formatted(CANARY_ENDPOINTS, id, CANARY_POLICY);
+        return host.attempt(Map.of(), script, List.of("ip", "-batch", "-")).exit() == 0;
     }
 
     /**
      * Tests kernel ESP support with a temporary XFRM interface, without affecting this interface.
+     *
      * @throws IOException if the temporary interface cannot be created
      */
-    void tryAnother() throws IOException {
+    void testKernelSupport() throws IOException {
         var scratch = new XfrmDevice(host, name + "-try", id + 0x100);
-        scratch.make();
+        scratch.create();
         scratch.remove();
     }
 
     /**
-     * Removes the XFRM interface with its states and policies. Does nothing if the kernel has no XFRM support.
+     * Removes the XFRM interface with its states and policies. Does nothing if the kernel has no
+     * XFRM support.
      */
     void remove() throws IOException {
         var lines = new ArrayList<String>();
-        for (var policy : ours("xfrm", "policy", "list")) {
-            var which = POLICY.matcher(policy);
+        for (var policy : listManaged("xfrm", "policy", "list")) {
+            var match = POLICY.matcher(policy);
             var mark = MARK.matcher(policy);
-            if (which.find()) {
+            if (match.find()) {
                 lines.add(
                         "xfrm policy delete %s %s if_id %d%s"
                                 .formatted(
-                                        which.group(1),
-                                        which.group(2),
+                                        match.group(1),
+                                        match.group(2),
                                         id,
                                         mark.find()
                                                 ? " mark %s mask %s"
@@ -142,13 +152,13 @@ record XfrmDevice(Commands host, String name, int id) {
                                                 : ""));
             }
         }
-        for (var state : ours("xfrm", "state", "list", "nokeys")) {
-            var which = STATE.matcher(state);
-            if (which.find()) {
-                lines.add("xfrm state delete %s %s".formatted(which.group(1), which.group(2)));
+        for (var state : listManaged("xfrm", "state", "list", "nokeys")) {
+            var match = STATE.matcher(state);
+            if (match.find()) {
+                lines.add("xfrm state delete %s %s".formatted(match.group(1), match.group(2)));
             }
         }
-        if (!ours("-d", "link", "show", "dev", name).isEmpty()) {
+        if (!listManaged("-d", "link", "show", "dev", name).isEmpty()) {
             lines.add("link delete " + name);
         }
         if (!lines.isEmpty()) {
@@ -156,7 +166,7 @@ record XfrmDevice(Commands host, String name, int id) {
         }
     }
 
-    private List<String> ours(String... listing) throws IOException {
+    private List<String> listManaged(String... listing) throws IOException {
         var command = new ArrayList<>(List.of("ip", "-o"));
         command.addAll(List.of(listing));
         var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();

@@ -24,7 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives announcements on the host's LANs, using IPv4 multicast that routers do not forward (RFC 2365, TTL 1). Delivery is best effort, so send errors are only logged. Thread-safe.
+ * Sends and receives announcements on the host's LANs, using IPv4 multicast that routers do not
+ * forward (RFC 2365, TTL 1). Delivery is best effort, so send errors are only logged. Thread-safe.
  */
 public final class LanSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanSocket.class);
@@ -33,24 +34,27 @@ public final class LanSocket implements AutoCloseable {
     private final DatagramChannel channel;
     private final InetAddress group;
     private final int port;
-    private final Set<String> ownDevices;
+    private final Set<String> managedDevices;
     private final Map<String, MembershipKey> joined = new HashMap<>();
-    private volatile @Nullable LanCipher seal;
+    private volatile @Nullable LanCipher cipher;
 
-    private LanSocket(DatagramChannel channel, int port, Set<String> ownDevices)
+    private LanSocket(DatagramChannel channel, int port, Set<String> managedDevices)
             throws IOException {
         this.channel = channel;
         this.group = InetAddress.getByName(GROUP);
         this.port = port;
-        this.ownDevices = Set.copyOf(ownDevices);
+        this.managedDevices = Set.copyOf(managedDevices);
     }
 
     /**
-     * Opens the multicast socket. Each call to {@link #look} joins the group on all multicast-capable devices, including devices that appear later.
-     * @param ownDevices the devices created by Selvedge, which are excluded
-     * @param overheard receives each decrypted announcement on the socket's own thread
+     * Opens the multicast socket. Each call to {@link #joinNewDevices} joins the group on all
+     * multicast-capable devices, including devices that appear later.
+     *
+     * @param managedDevices the devices created by Selvedge, which are excluded
+     * @param onAnnouncement receives each decrypted announcement on the socket's own thread
      */
-    public static LanSocket open(int port, Set<String> ownDevices, Consumer<Bytes> overheard)
+    public static LanSocket open(
+            int port, Set<String> managedDevices, Consumer<Bytes> onAnnouncement)
             throws IOException {
         var channel = DatagramChannel.open(StandardProtocolFamily.INET);
         try {
@@ -62,50 +66,55 @@ public final class LanSocket implements AutoCloseable {
             channel.close();
             throw notYet;
         }
-        var socket = new LanSocket(channel, port, ownDevices);
+        var socket = new LanSocket(channel, port, managedDevices);
         DatagramListener.start(
                 channel,
                 "lan-socket",
                 DatagramListener.DATAGRAM_MAX,
-                (_, datagram) -> socket.receive(datagram, overheard));
+                (_, datagram) -> socket.receive(datagram, onAnnouncement));
         return socket;
     }
 
     /**
-     * Returns whether the socket is still usable. It is not usable after {@link #close}, after a thread was interrupted while sending, or after a joined device disappeared or changed.
-     * <p>Only closing the socket can leave the group on such a device, because the JDK identifies the device by an address that may now belong to another device.
+     * Returns whether the socket is still usable. It is not usable after {@link #close}, after a
+     * thread was interrupted while sending, or after a joined device disappeared or changed.
+     *
+     * <p>Only closing the socket can leave the group on such a device, because the JDK identifies
+     * the device by an address that may now belong to another device.
      */
-    public synchronized boolean isCurrent() throws IOException {
-        var present = present();
+    public synchronized boolean isUsable() throws IOException {
+        var usableDevices = usableDevices();
         return channel.isOpen()
                 && joined.values().stream()
-                        .allMatch(each -> present.contains(each.networkInterface()));
+                        .allMatch(each -> usableDevices.contains(each.networkInterface()));
     }
 
     /**
-     * Sets the cipher for all further announcements. Nothing is sent or received until a cipher is set.
+     * Sets the cipher for all further announcements. Nothing is sent or received until a cipher is
+     * set.
      */
-    public void seal(LanCipher now) {
-        seal = now;
+    public void cipher(LanCipher newCipher) {
+        cipher = newCipher;
     }
 
-    /**
-     * Joins the multicast group on devices that have come up since the last call.
-     */
-    public synchronized void look() throws IOException {
-        for (var device : present()) {
+    /** Joins the multicast group on devices that have come up since the last call. */
+    public synchronized void joinNewDevices() throws IOException {
+        for (var device : usableDevices()) {
             if (!joined.containsKey(device.getName())) {
                 join(device);
             }
         }
     }
 
-    private List<NetworkInterface> present() throws IOException {
-        return NetworkInterface.networkInterfaces().filter(besides(ownDevices)).toList();
+    private List<NetworkInterface> usableDevices() throws IOException {
+        return NetworkInterface.networkInterfaces()
+                .filter(usableDeviceFilter(managedDevices))
+                .toList();
     }
 
     /**
-     * Joins the multicast group on one device. A failure is only logged, so that it does not affect the other devices.
+     * Joins the multicast group on one device. A failure is only logged, so that it does not affect
+     * the other devices.
      */
     private void join(NetworkInterface device) {
         try {
@@ -113,19 +122,22 @@ public final class LanSocket implements AutoCloseable {
         } catch (IOException notNow) {
             LOG.atDebug()
                     .addKeyValue("device", device.getName())
-                    .log("failed to join the LAN multicast group, will retry: {}", notNow.getMessage());
+                    .log(
+                            "failed to join the LAN multicast group, will retry: {}",
+                            notNow.getMessage());
         }
     }
 
-/**
-     * Encrypts an announcement and sends it on every joined device. Does nothing until a cipher is set.
+    /**
+     * Encrypts an announcement and sends it on every joined device. Does nothing until a cipher is
+     * set.
      */
     public synchronized void announce(Bytes announcement) {
-        var sealing = seal;
-        if (sealing == null) {
+        var current = cipher;
+        if (current == null) {
             return;
         }
-        var datagrams = sealing.seal(announcement);
+        var datagrams = current.encrypt(announcement);
         for (var membership : joined.values()) {
             var device = membership.networkInterface();
             try {
@@ -148,13 +160,13 @@ public final class LanSocket implements AutoCloseable {
         channel.close();
     }
 
-    private static Predicate<NetworkInterface> besides(Set<String> ownDevices) {
+    private static Predicate<NetworkInterface> usableDeviceFilter(Set<String> managedDevices) {
         return device -> {
             try {
                 return device.isUp()
                         && !device.isLoopback()
                         && device.supportsMulticast()
-                        && !ownDevices.contains(device.getName())
+                        && !managedDevices.contains(device.getName())
                         && device.inetAddresses().anyMatch(a -> a.getAddress().length == 4);
             } catch (IOException gone) {
                 return false;
@@ -162,11 +174,11 @@ public final class LanSocket implements AutoCloseable {
         };
     }
 
-    private void receive(Bytes datagram, Consumer<Bytes> overheard) {
-        var opening = seal;
-        var opened = opening == null ? null : opening.open(datagram);
-        if (opened != null) {
-            overheard.accept(opened);
+    private void receive(Bytes datagram, Consumer<Bytes> onAnnouncement) {
+        var current = cipher;
+        var plaintext = current == null ? null : current.decrypt(datagram);
+        if (plaintext != null) {
+            onAnnouncement.accept(plaintext);
         }
     }
 }

@@ -14,86 +14,86 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory {@link ServiceTable} for tests and simulation. Like the kernel, it rejects a change that does not match its current content. Thread-safe.
+ * An in-memory {@link ServiceTable} for tests and simulation. Like the kernel, it rejects a change
+ * that does not match its current content. Thread-safe.
  */
 public final class MemoryServiceTable implements ServiceTable {
-    private final Map<Frontend.Entry, List<Frontend.Backend>> standing = new HashMap<>();
+    private final Map<Frontend.Entry, List<Frontend.Backend>> current = new HashMap<>();
     private boolean touched;
     private int failuresLeft;
 
     /**
-     * Returns the backends of a Service frontend, or an empty list if connections to the frontend are rejected.
+     * Returns the backends of a Service frontend, or an empty list if connections to the frontend
+     * are rejected.
      */
     public synchronized List<Frontend.Backend> backends(Frontend.Entry entry) {
-        return standing.getOrDefault(entry, List.of());
+        return current.getOrDefault(entry, List.of());
     }
 
     @Override
-    public synchronized int hold(ServiceBaseConfig ground, Frontends all) throws IOException {
-        fail();
-        var wanted = new HashMap<Frontend.Entry, List<Frontend.Backend>>();
+    public synchronized int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException {
+        failIfInjected();
+        var desired = new HashMap<Frontend.Entry, List<Frontend.Backend>>();
         all.forEach(frontend -> {
             if (!frontend.backends().isEmpty()) {
-                wanted.putIfAbsent(frontend.entry(), frontend.backends());
+                desired.putIfAbsent(frontend.entry(), frontend.backends());
             }
         });
         touched = false;
-        return become(wanted);
+        return replaceAll(desired);
     }
 
     @Override
     public synchronized int change(List<Frontend> before, List<Frontend> after) throws IOException {
-        fail();
-        var wanted = new HashMap<>(standing);
+        failIfInjected();
+        var desired = new HashMap<>(current);
         for (var frontend : before) {
             if (!frontend.backends().isEmpty()
-                    && !wanted.remove(frontend.entry(), frontend.backends())) {
-                throw new IOException("cannot remove a frontend that is not in the service table: " + frontend);
+                    && !desired.remove(frontend.entry(), frontend.backends())) {
+                throw new IOException(
+                        "cannot remove a frontend that is not in the service table: " + frontend);
             }
         }
         for (var frontend : after) {
             if (!frontend.backends().isEmpty()
-                    && wanted.put(frontend.entry(), frontend.backends()) != null) {
-                throw new IOException("the service table already has a frontend at " + frontend.entry());
+                    && desired.put(frontend.entry(), frontend.backends()) != null) {
+                throw new IOException(
+                        "the service table already has a frontend at " + frontend.entry());
             }
         }
-        return become(wanted);
+        return replaceAll(desired);
     }
 
     @Override
     public synchronized int remove() {
         touched = false;
-        return become(Map.of());
+        return replaceAll(Map.of());
     }
 
-    private int become(Map<Frontend.Entry, List<Frontend.Backend>> wanted) {
-        var entries = new HashSet<>(standing.keySet());
-        entries.addAll(wanted.keySet());
-        entries.removeIf(entry -> Objects.equals(standing.get(entry), wanted.get(entry)));
-        standing.clear();
-        standing.putAll(wanted);
+    private int replaceAll(Map<Frontend.Entry, List<Frontend.Backend>> desired) {
+        var entries = new HashSet<>(current.keySet());
+        entries.addAll(desired.keySet());
+        entries.removeIf(entry -> Objects.equals(current.get(entry), desired.get(entry)));
+        current.clear();
+        current.putAll(desired);
         return entries.size();
     }
 
-    private void fail() throws IOException {
+    private void failIfInjected() throws IOException {
         if (failuresLeft > 0) {
             failuresLeft--;
             throw new IOException("injected failure");
         }
     }
 
-    /**
-     * Makes the given number of upcoming updates fail without changing the table.
-     */
+    /** Makes the given number of upcoming updates fail without changing the table. */
     public synchronized void failNext(int times) {
         failuresLeft = times;
     }
 
-    /**
-     * Simulates the loss of all Service rules, as after a flush by another program or a reboot.
-     */
+    /** Simulates the loss of all Service rules, as after a flush by another program or a reboot. */
     public synchronized void drift() {
-        standing.clear();
+        current.clear();
         touched = true;
     }
 
@@ -103,7 +103,7 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public @Nullable String rival() {
+    public @Nullable String conflictingProxy() {
         return null;
     }
 

@@ -20,13 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink(7) socket for netfilter, in the network namespace of the thread that opened it. Calls block and cannot be interrupted. Not thread-safe.
+ * A netlink(7) socket for netfilter, in the network namespace of the thread that opened it. Calls
+ * block and cannot be interrupted. Not thread-safe.
  */
 public final class Netlink implements AutoCloseable {
-    /**
-     * The bit mask of the netlink multicast group that receives nftables change notifications.
-     */
-    public static final int NFTABLES = 1 << 6;
+    /** The bit mask of the netlink multicast group that receives nftables change notifications. */
+    public static final int NFTABLES_GROUP = 1 << 6;
 
     private static final int NFT_GETTABLE = 10 << 8 | 1;
     private static final int NFT_GETCHAIN = 10 << 8 | 4;
@@ -43,60 +42,56 @@ public final class Netlink implements AutoCloseable {
     private static final int NETLINK_CAP_ACK = 10;
     private static final int MSG_DONTWAIT = 0x40;
 
-    /**
-     * The size of struct sockaddr_nl, in bytes.
-     */
+    /** The size of struct sockaddr_nl, in bytes. */
     private static final int ADDRESS_SIZE = 12;
 
-    /**
-     * The size of the largest netlink datagram that the kernel sends, in bytes.
-     */
-    private static final int DATAGRAM_MAX = 32 << 10;
+    /** The size of the largest netlink datagram that the kernel sends, in bytes. */
+    private static final int MAX_DATAGRAM_BYTES = 32 << 10;
 
     /**
-     * The send buffer size in bytes. It is large because a whole nftables transaction must fit into one datagram.
+     * The send buffer size in bytes. It is large because a whole nftables transaction must fit into
+     * one datagram.
      */
-    private static final int REQUEST_MAX = 256 << 20;
+    private static final int MAX_REQUEST_BYTES = 256 << 20;
 
     /**
-     * A single downcall handle for all libc functions, because each distinct signature generates classes that use memory on an edge node. This works because 64-bit Linux passes all these arguments in registers.
+     * A single downcall handle for all libc functions, because each distinct signature generates
+     * classes that use memory on an edge node. This works because 64-bit Linux passes all these
+     * arguments in registers.
      */
     @SuppressWarnings("restricted") // the JVM is started with native access enabled
-    private static final MethodHandle CALL =
+    private static final MethodHandle DOWNCALL =
             Linker.nativeLinker()
                     .downcallHandle(
                             FunctionDescriptor.of(
                                     JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
                                     JAVA_LONG));
 
-    private final MemorySegment memory = Arena.ofAuto().allocate(DATAGRAM_MAX, Long.BYTES);
+    private final MemorySegment memory = Arena.ofAuto().allocate(MAX_DATAGRAM_BYTES, Long.BYTES);
     private final ByteBuffer buffer = memory.asByteBuffer().order(ByteOrder.nativeOrder());
     private final int socket;
     private final int port;
 
-    /**
-     * Signals that the kernel rejected a netlink request with an error number.
-     */
-    public static final class Refused extends IOException {
+    /** Signals that the kernel rejected a netlink request with an error number. */
+    public static final class RejectedException extends IOException {
         private static final int ENOENT = 2;
 
         private final int errno;
 
-        private Refused(int errno) {
+        private RejectedException(int errno) {
             super("the kernel rejected a netlink request with errno " + errno);
             this.errno = errno;
         }
 
-        /**
-         * Returns whether the request failed because the object does not exist (ENOENT).
-         */
-        public boolean isAbsence() {
+        /** Returns whether the request failed because the object does not exist (ENOENT). */
+        public boolean isNotFound() {
             return errno == ENOENT;
         }
     }
 
     /**
      * Opens a netfilter netlink socket.
+     *
      * @param groups the bit mask of multicast groups to subscribe to, or 0 for none
      */
     public Netlink(int groups) throws IOException {
@@ -114,32 +109,38 @@ public final class Netlink implements AutoCloseable {
                         < 0) {
             close();
             throw new IOException(
-                    "failed to open a netlink socket for nftables; check that the" + " process has CAP_NET_ADMIN");
+                    "failed to open a netlink socket for nftables; check that the"
+                            + " process has CAP_NET_ADMIN");
         }
         port = buffer.getInt(4);
-        option(SOL_SOCKET, SO_SNDBUFFORCE, REQUEST_MAX);
-        option(SOL_NETLINK, NETLINK_CAP_ACK, 1);
+        setOption(SOL_SOCKET, SO_SNDBUFFORCE, MAX_REQUEST_BYTES);
+        setOption(SOL_NETLINK, NETLINK_CAP_ACK, 1);
     }
 
     /**
-     * Returns this socket's netlink port ID, which the kernel reports as the sender in notifications about changes made through this socket.
+     * Returns this socket's netlink port ID, which the kernel reports as the sender in
+     * notifications about changes made through this socket.
      */
     public int port() {
         return port;
     }
 
     /**
-     * Blocks until the next notification datagram arrives. The returned buffer is valid until the next call. Returns null if notifications were lost because the receive buffer overflowed.
+     * Blocks until the next notification datagram arrives. The returned buffer is valid until the
+     * next call. Returns null if notifications were lost because the receive buffer overflowed.
      */
     public @Nullable ByteBuffer next() {
         return receive(0);
     }
 
     /**
-     * Sends a request and passes each reply message to a consumer. Never waits, because the kernel processes the request synchronously within the system calls.
+     * Sends a request and passes each reply message to a consumer. Never waits, because the kernel
+     * processes the request synchronously within the system calls.
+     *
      * @param request a request in which exactly one message asks for a dump or an acknowledgement
      */
-    public void ask(NetlinkRequest request, Consumer<NetlinkMessage> answers) throws IOException {
+    public void execute(NetlinkRequest request, Consumer<NetlinkMessage> replies)
+            throws IOException {
         try (var arena = Arena.ofConfined()) {
             var bytes = arena.allocate(request.size());
             MemorySegment.copy(request.array(), 0, bytes, JAVA_BYTE, 0, request.size());
@@ -151,49 +152,52 @@ public final class Netlink implements AutoCloseable {
         }
         int errno = 0;
         boolean ended = false;
-        boolean torn = false;
+        boolean interrupted = false;
         // Stop only at the second failed read, because the kernel reports an overrun before
         // delivering the queued messages.
-        for (int silences = 0; silences < 2; ) {
+        for (int emptyReads = 0; emptyReads < 2; ) {
             var datagram = receive(MSG_DONTWAIT);
-            silences += datagram == null ? 1 : 0;
+            emptyReads += datagram == null ? 1 : 0;
             for (var message :
                     datagram == null ? List.<NetlinkMessage>of() : NetlinkMessage.all(datagram)) {
-                torn |= message.isTorn();
+                interrupted |= message.isDumpInterrupted();
                 if (message.isEnd()) {
                     ended = true;
                     errno = errno == 0 ? message.errno() : errno;
                 } else {
-                    answers.accept(message);
+                    replies.accept(message);
                 }
             }
         }
         if (errno != 0) {
-            throw new Refused(errno);
+            throw new RejectedException(errno);
         }
-        if (!ended || torn) {
+        if (!ended || interrupted) {
             throw new IOException(
-                    "the kernel's netlink reply is incomplete because another" + " program is changing the netfilter tables");
+                    "the kernel's netlink reply is incomplete because another"
+                            + " program is changing the netfilter tables");
         }
     }
 
     /**
-     * Returns the nftables generation number, which increases by one with every transaction by any program in this network namespace.
+     * Returns the nftables generation number, which increases by one with every transaction by any
+     * program in this network namespace.
      */
     public int generation() throws IOException {
         var found = new int[1];
-        ask(
+        execute(
                 new NetlinkRequest().message(NFT_GETGEN, NetlinkRequest.ACK, 0, 0),
-                answer -> found[0] = answer.get(1).number());
+                reply -> found[0] = reply.get(1).number());
         return found[0];
     }
 
     /**
      * Returns whether an nftables table exists.
+     *
      * @param family an NFPROTO_ constant
      */
     public boolean hasTable(int family, String table) throws IOException {
-        return has(
+        return exists(
                 new NetlinkRequest()
                         .message(NFT_GETTABLE, NetlinkRequest.ACK, family, 0)
                         .text(1, table));
@@ -201,10 +205,11 @@ public final class Netlink implements AutoCloseable {
 
     /**
      * Returns whether an nftables chain exists.
+     *
      * @param family an NFPROTO_ constant
      */
     public boolean hasChain(int family, String table, String chain) throws IOException {
-        return has(
+        return exists(
                 new NetlinkRequest()
                         .message(NFT_GETCHAIN, NetlinkRequest.ACK, family, 0)
                         .text(1, table)
@@ -212,11 +217,12 @@ public final class Netlink implements AutoCloseable {
     }
 
     /**
-     * Returns the sum of the packet counts of all named counters in an nftables table. The table must have no other stateful objects.
+     * Returns the sum of the packet counts of all named counters in an nftables table. The table
+     * must have no other stateful objects.
      */
     public long packets(int family, String table) throws IOException {
         var packets = new long[1];
-        ask(
+        execute(
                 new NetlinkRequest()
                         .message(NFT_GETOBJ, NetlinkRequest.DUMP, family, 0)
                         .text(1, table),
@@ -225,15 +231,15 @@ public final class Netlink implements AutoCloseable {
         return packets[0];
     }
 
-    private boolean has(NetlinkRequest question) throws IOException {
+    private boolean exists(NetlinkRequest request) throws IOException {
         try {
-            ask(question, _ -> {});
+            execute(request, _ -> {});
             return true;
-        } catch (Refused refused) {
-            if (refused.isAbsence()) {
+        } catch (RejectedException rejected) {
+            if (rejected.isNotFound()) {
                 return false;
             }
-            throw refused;
+            throw rejected;
         }
     }
 
@@ -245,14 +251,15 @@ public final class Netlink implements AutoCloseable {
     }
 
     private @Nullable ByteBuffer receive(int flags) {
-        int length = call("recv", socket, memory.address(), DATAGRAM_MAX, flags, 0);
+        int length = call("recv", socket, memory.address(), MAX_DATAGRAM_BYTES, flags, 0);
         return length < 0 ? null : buffer.slice(0, length);
     }
 
     /**
-     * Sets a socket option. Errors are ignored here, because any operation that depends on the option fails later.
+     * Sets a socket option. Errors are ignored here, because any operation that depends on the
+     * option fails later.
      */
-    private void option(int level, int name, int value) {
+    private void setOption(int level, int name, int value) {
         memory.set(JAVA_INT, 0, value);
         var _ = call("setsockopt", socket, level, name, memory.address(), Integer.BYTES);
     }
@@ -260,7 +267,7 @@ public final class Netlink implements AutoCloseable {
     private static int call(String function, long a, long b, long c, long d, long e) {
         var address = Linker.nativeLinker().defaultLookup().findOrThrow(function);
         try {
-            return (int) (long) CALL.invokeExact(address, a, b, c, d, e);
+            return (int) (long) DOWNCALL.invokeExact(address, a, b, c, d, e);
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable never) {

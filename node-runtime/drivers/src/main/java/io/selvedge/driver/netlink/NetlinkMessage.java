@@ -9,81 +9,80 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A netfilter netlink message, or one of its attributes. It is a view that is valid only as long as the buffer of its datagram. Truncated parts are treated as absent.
+ * A netfilter netlink message, or one of its attributes. It is a view that is valid only as long as
+ * the buffer of its datagram. Truncated parts are treated as absent.
+ *
  * @param type the message or attribute type; a message type has its subsystem in the upper byte
- * @param head the nlmsghdr and nfgenmsg headers of a message; empty for an attribute
+ * @param header the nlmsghdr and nfgenmsg headers of a message; empty for an attribute
  */
-public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
-    static final int HEAD = 20;
-    static final int ATTRIBUTE_HEAD = 4;
+public record NetlinkMessage(int type, ByteBuffer header, ByteBuffer body) {
+    static final int HEADER_SIZE = 20;
+    static final int ATTRIBUTE_HEADER_SIZE = 4;
 
     private static final int NLMSG_ERROR = 2;
     private static final int NLMSG_DONE = 3;
     private static final int NLM_F_DUMP_INTR = 0x10;
     private static final int TYPE_MASK = 0x3fff;
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0);
 
-    /**
-     * Splits a datagram into its netlink messages.
-     */
+    /** Splits a datagram into its netlink messages. */
     public static List<NetlinkMessage> all(ByteBuffer datagram) {
         var bytes = datagram.slice().order(ByteOrder.nativeOrder());
         var all = new ArrayList<NetlinkMessage>();
-        for (int at = 0; bytes.limit() - at >= HEAD; at += aligned(bytes.getInt(at))) {
+        for (int at = 0; bytes.limit() - at >= HEADER_SIZE; at += aligned(bytes.getInt(at))) {
             int length = bytes.getInt(at);
-            if (length < HEAD || length > bytes.limit() - at) {
+            if (length < HEADER_SIZE || length > bytes.limit() - at) {
                 break;
             }
             all.add(
                     new NetlinkMessage(
                             bytes.getChar(at + 4),
-                            part(bytes, at, HEAD),
-                            part(bytes, at + HEAD, length - HEAD)));
+                            slice(bytes, at, HEADER_SIZE),
+                            slice(bytes, at + HEADER_SIZE, length - HEADER_SIZE)));
         }
         return all;
     }
 
-    /**
-     * Returns the netlink port ID of the process that caused this message, or 0 for the kernel.
-     */
+    /** Returns the netlink port ID of the process that caused this message, or 0 for the kernel. */
     public int sender() {
-        return head.getInt(12);
+        return header.getInt(12);
     }
 
     public int family() {
-        return head.get(16);
+        return header.get(16);
     }
 
     boolean isEnd() {
         return type == NLMSG_ERROR || type == NLMSG_DONE;
     }
 
-    /**
-     * Returns the error number of an NLMSG_ERROR or NLMSG_DONE message, or 0 on success.
-     */
+    /** Returns the error number of an NLMSG_ERROR or NLMSG_DONE message, or 0 on success. */
     int errno() {
-        return -head.getInt(16);
+        return -header.getInt(16);
     }
 
-    boolean isTorn() {
-        return (head.getChar(6) & NLM_F_DUMP_INTR) != 0;
+    boolean isDumpInterrupted() {
+        return (header.getChar(6) & NLM_F_DUMP_INTR) != 0;
     }
 
-    /**
-     * Returns the attributes nested directly in this message or attribute.
-     */
+    /** Returns the attributes nested directly in this message or attribute. */
     public List<NetlinkMessage> attributes() {
         var all = new ArrayList<NetlinkMessage>();
-        for (int at = 0; body.limit() - at >= ATTRIBUTE_HEAD; at += aligned(body.getChar(at))) {
+        for (int at = 0;
+                body.limit() - at >= ATTRIBUTE_HEADER_SIZE;
+                at += aligned(body.getChar(at))) {
             int length = body.getChar(at);
-            if (length < ATTRIBUTE_HEAD || length > body.limit() - at) {
+            if (length < ATTRIBUTE_HEADER_SIZE || length > body.limit() - at) {
                 break;
             }
             all.add(
                     new NetlinkMessage(
                             body.getChar(at + 2) & TYPE_MASK,
-                            NOTHING,
-                            part(body, at + ATTRIBUTE_HEAD, length - ATTRIBUTE_HEAD)));
+                            EMPTY_BUFFER,
+                            slice(
+                                    body,
+                                    at + ATTRIBUTE_HEADER_SIZE,
+                                    length - ATTRIBUTE_HEADER_SIZE)));
         }
         return all;
     }
@@ -97,7 +96,7 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
                 return each;
             }
         }
-        return new NetlinkMessage(attribute, NOTHING, NOTHING);
+        return new NetlinkMessage(attribute, EMPTY_BUFFER, EMPTY_BUFFER);
     }
 
     public byte[] bytes() {
@@ -106,9 +105,7 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return bytes;
     }
 
-    /**
-     * Returns the payload as a big-endian integer, which is the byte order that netfilter uses.
-     */
+    /** Returns the payload as a big-endian integer, which is the byte order that netfilter uses. */
     public int number() {
         int number = 0;
         for (int at = 0; at < body.limit(); at++) {
@@ -125,7 +122,7 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return (length + 3) & ~3;
     }
 
-    private static ByteBuffer part(ByteBuffer of, int from, int length) {
-        return of.slice(from, length).order(ByteOrder.nativeOrder());
+    private static ByteBuffer slice(ByteBuffer buffer, int from, int length) {
+        return buffer.slice(from, length).order(ByteOrder.nativeOrder());
     }
 }

@@ -8,9 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/**
- * Builds a sequence of netfilter netlink messages in one buffer. Not thread-safe.
- */
+/** Builds a sequence of netfilter netlink messages in one buffer. Not thread-safe. */
 public final class NetlinkRequest {
     public static final int ACK = 0x4;
     public static final int DUMP = 0x300;
@@ -23,17 +21,18 @@ public final class NetlinkRequest {
     private static final int REQUEST = 0x1;
     private static final int NESTED = 0x8000;
 
-    private final Deque<Integer> open = new ArrayDeque<>();
+    private final Deque<Integer> openAttributes = new ArrayDeque<>();
     private ByteBuffer bytes = ByteBuffer.allocate(512).order(ByteOrder.nativeOrder());
     private int message;
 
     /**
      * Starts a new message in the request.
+     *
      * @param type the message type, with its subsystem in the upper byte
      * @param resource the subsystem ID, for the begin and end messages of a batch
      */
     public NetlinkRequest message(int type, int flags, int family, int resource) {
-        room(NetlinkMessage.HEAD);
+        ensureCapacity(NetlinkMessage.HEADER_SIZE);
         message = bytes.position();
         bytes.putInt(0)
                 .putShort((short) type)
@@ -41,12 +40,10 @@ public final class NetlinkRequest {
                 .putInt(message)
                 .putInt(0);
         bytes.put((byte) family).put((byte) 0).put((byte) 0).put((byte) resource);
-        return grown();
+        return updateLength();
     }
 
-    /**
-     * Requests an acknowledgement for the most recently started message.
-     */
+    /** Requests an acknowledgement for the most recently started message. */
     public NetlinkRequest acknowledged() {
         bytes.putShort(message + 6, (short) (bytes.getShort(message + 6) | ACK));
         return this;
@@ -57,31 +54,33 @@ public final class NetlinkRequest {
     }
 
     public NetlinkRequest put(int attribute, byte[] value) {
-        int length = NetlinkMessage.ATTRIBUTE_HEAD + value.length;
-        room(NetlinkMessage.aligned(length));
+        int length = NetlinkMessage.ATTRIBUTE_HEADER_SIZE + value.length;
+        ensureCapacity(NetlinkMessage.aligned(length));
         bytes.putShort((short) length).putShort((short) attribute).put(value);
         bytes.position(NetlinkMessage.aligned(bytes.position()));
-        return grown();
+        return updateLength();
     }
 
     /**
-     * Adds a nested attribute whose content is already encoded, for example because it was read from a reply.
+     * Adds a nested attribute whose content is already encoded, for example because it was read
+     * from a reply.
      */
-    public NetlinkRequest nested(int attribute, byte[] within) {
-        return put(attribute | NESTED, within);
+    public NetlinkRequest nested(int attribute, byte[] payload) {
+        return put(attribute | NESTED, payload);
     }
 
     /**
-     * Starts a nested attribute that contains all attributes up to the matching {@link #end}. Its size is limited to 64 KiB.
+     * Starts a nested attribute that contains all attributes up to the matching {@link #end}. Its
+     * size is limited to 64 KiB.
      */
     public NetlinkRequest begin(int attribute) {
-        open.push(bytes.position());
+        openAttributes.push(bytes.position());
         return nested(attribute, new byte[0]);
     }
 
     public NetlinkRequest end() {
-        int begun = open.pop();
-        bytes.putShort(begun, (short) (bytes.position() - begun));
+        int start = openAttributes.pop();
+        bytes.putShort(start, (short) (bytes.position() - start));
         return this;
     }
 
@@ -93,15 +92,15 @@ public final class NetlinkRequest {
         return bytes.position();
     }
 
-    private NetlinkRequest grown() {
+    private NetlinkRequest updateLength() {
         bytes.putInt(message, bytes.position() - message);
         return this;
     }
 
-    private void room(int more) {
-        if (bytes.remaining() < more) {
+    private void ensureCapacity(int extraBytes) {
+        if (bytes.remaining() < extraBytes) {
             bytes =
-                    ByteBuffer.allocate(bytes.capacity() * 3 / 2 + more)
+                    ByteBuffer.allocate(bytes.capacity() * 3 / 2 + extraBytes)
                             .order(ByteOrder.nativeOrder())
                             .put(bytes.flip());
         }

@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 
 /**
- * A netlink client for netfilter, used for operations that are too large or too frequent to run an external program for.
+ * A netlink client for netfilter, used for operations that are too large or too frequent to run an
+ * external program for.
  */
 @NullMarked
 package io.selvedge.driver.netlink;

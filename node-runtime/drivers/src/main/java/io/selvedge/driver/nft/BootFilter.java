@@ -17,14 +17,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The packet filter that a host loads at boot, before the node agent starts. It allows traffic between local pods and blocks traffic with all peers, until the agent installs the filter that allows the authorized peers.
+ * The packet filter that a host loads at boot, before the node agent starts. It allows traffic
+ * between local pods and blocks traffic with all peers, until the agent installs the filter that
+ * allows the authorized peers.
+ *
  * @param script one transaction for {@code nft -f}
  */
 public record BootFilter(String script) implements Resource {
     /**
-     * The key prefixes of the filter resources that change only with the fabric settings or with this node's own grant.
+     * The key prefixes of the filter resources that change only with the fabric settings or with
+     * this node's own grant.
      */
-    private static final List<String> GROUND =
+    private static final List<String> BASE_KEY_PREFIXES =
             List.of("cluster ", "fabric ", "lan ", "own ", "services ", "underlay ");
 
     /**
@@ -32,34 +36,34 @@ public record BootFilter(String script) implements Resource {
      */
     public static SortedMap<String, Planned<BootFilter>> of(Plan plan) {
         var filter = plan.filter();
-        var elements = new TreeSet<Element>();
+        var elements = new TreeSet<FilterElement>();
         filter.values().stream()
                 .map(Planned::resource)
-                .filter(each -> each instanceof Pair pair && isWithin(filter, pair))
-                .forEach(each -> Element.of(each).forEach(elements::add));
-        for (var kind : GROUND) {
+                .filter(each -> each instanceof Pair pair && isLocalPair(filter, pair))
+                .forEach(each -> FilterElement.of(each).forEach(elements::add));
+        for (var kind : BASE_KEY_PREFIXES) {
             // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
             var end = kind.substring(0, kind.length() - 1) + "!";
             filter.subMap(kind, end)
                     .values()
-                    .forEach(each -> Element.of(each.resource()).forEach(elements::add));
+                    .forEach(each -> FilterElement.of(each.resource()).forEach(elements::add));
         }
         var boot = new TreeMap<String, Planned<BootFilter>>();
         for (var planned : filter.tailMap("skeleton ").values()) {
             if (planned.resource() instanceof Skeleton skeleton) {
                 var rules = new BootFilter(NftScript.replaceTable(skeleton, elements));
-                var why = new Reason("the host fails closed from boot", planned.reason().records());
-                boot.put(rules.key(), new Planned<>(rules, why));
+                var reason =
+                        new Reason("the host fails closed from boot", planned.reason().records());
+                boot.put(rules.key(), new Planned<>(rules, reason));
             }
             break;
         }
         return boot;
     }
 
-    /**
-     * Returns whether both prefixes of an allowed pair are pod CIDRs of this host.
-     */
-    private static boolean isWithin(SortedMap<String, Planned<FilterResource>> filter, Pair pair) {
+    /** Returns whether both prefixes of an allowed pair are pod CIDRs of this host. */
+    private static boolean isLocalPair(
+            SortedMap<String, Planned<FilterResource>> filter, Pair pair) {
         return filter.containsKey(new OwnPods(pair.source()).key())
                 && filter.containsKey(new OwnPods(pair.destination()).key());
     }

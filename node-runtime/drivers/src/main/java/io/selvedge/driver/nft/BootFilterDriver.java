@@ -12,19 +12,16 @@ import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * Reconciles the nftables file that the host loads at boot, before any network or pod is up.
- */
+/** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
 public final class BootFilterDriver implements Driver<BootFilter> {
-    /**
-     * The name of the boot filter file in the node's data directory.
-     */
+    /** The name of the boot filter file in the node's data directory. */
     public static final String FILE = "boot.nft";
 
     /**
-     * The maximum number of bytes to read from the boot filter file. A generated script is always smaller.
+     * The maximum number of bytes to read from the boot filter file. A generated script is always
+     * smaller.
      */
-    private static final int LENGTH_MAX = 16 << 20;
+    private static final int MAX_FILE_BYTES = 16 << 20;
 
     private final Path file;
 
@@ -39,11 +36,11 @@ public final class BootFilterDriver implements Driver<BootFilter> {
 
     @Override
     public SortedSet<String> observe() throws IOException {
-        var standing = new TreeSet<String>();
+        var keys = new TreeSet<String>();
         if (Files.exists(file)) {
-            standing.add(new BootFilter(BoundedFile.beginning(file, LENGTH_MAX)).key());
+            keys.add(new BootFilter(BoundedFile.head(file, MAX_FILE_BYTES)).key());
         }
-        return standing;
+        return keys;
     }
 
     @Override

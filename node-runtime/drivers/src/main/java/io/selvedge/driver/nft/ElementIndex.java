@@ -13,43 +13,45 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * An index of filter set elements that finds overlapping elements without scanning all of them. Not thread-safe.
+ * An index of filter set elements that finds overlapping elements without scanning all of them. Not
+ * thread-safe.
  */
 final class ElementIndex {
-    private final SortedSet<Element> elements = new TreeSet<>();
+    private final SortedSet<FilterElement> elements = new TreeSet<>();
     private final Map<String, TreeMap<Cidr, TreeMap<Cidr, PrefixTuple>>> bySource = new TreeMap<>();
     private final SortedSet<Integer> lengths = new TreeSet<>();
 
-    void add(Element element) {
-        var source = element.box().sides().getFirst();
+    void add(FilterElement element) {
+        var source = element.tuple().sides().getFirst();
         elements.add(element);
-        element.box().sides().forEach(side -> lengths.add(side.length()));
+        element.tuple().sides().forEach(side -> lengths.add(side.length()));
         bySource.computeIfAbsent(name(element), _ -> new TreeMap<>())
                 .computeIfAbsent(source, _ -> new TreeMap<>())
-                .put(element.box().sides().getLast(), element.box());
+                .put(element.tuple().sides().getLast(), element.tuple());
     }
 
-    SortedSet<Element> elements() {
+    SortedSet<FilterElement> elements() {
         return elements;
     }
 
-    /**
-     * Returns the parts of an element that no indexed element covers.
-     */
-    List<PrefixTuple> uncovered(Element element) {
-        var left = new ArrayList<>(List.of(element.box()));
+    /** Returns the parts of an element that no indexed element covers. */
+    List<PrefixTuple> uncovered(FilterElement element) {
+        var remaining = new ArrayList<>(List.of(element.tuple()));
         overlapping(
                 element,
                 other -> {
-                    var next = left.stream().flatMap(box -> box.without(other).stream()).toList();
-                    left.clear();
-                    left.addAll(next);
+                    var next =
+                            remaining.stream()
+                                    .flatMap(tuple -> tuple.without(other).stream())
+                                    .toList();
+                    remaining.clear();
+                    remaining.addAll(next);
                 });
-        return left;
+        return remaining;
     }
 
-    private void overlapping(Element element, Consumer<PrefixTuple> each) {
-        var sides = element.box().sides();
+    private void overlapping(FilterElement element, Consumer<PrefixTuple> each) {
+        var sides = element.tuple().sides();
         overlapping(
                 bySource.getOrDefault(name(element), new TreeMap<>()),
                 sides.getFirst(),
@@ -71,7 +73,7 @@ final class ElementIndex {
         }
     }
 
-    private static String name(Element element) {
-        return element.set().in(element.isV6());
+    private static String name(FilterElement element) {
+        return element.set().nftName(element.isV6());
     }
 }

@@ -17,14 +17,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a fingerprint of the filter table in a file just after the table is written, to detect later changes.
- * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing rather than with the source script. If the fingerprint is missing, the table is replaced once more, which drops no packets.
+ * Stores a fingerprint of the filter table in a file just after the table is written, to detect
+ * later changes.
+ *
+ * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing
+ * rather than with the source script. If the fingerprint is missing, the table is replaced once
+ * more, which drops no packets.
  */
 final class FilterFingerprint {
     /**
-     * A digest of a sample rule set. It changes whenever the rule templates change, so that a new release replaces the rules of an older release.
+     * A digest of a sample rule set. It changes whenever the rule templates change, so that a new
+     * release replaces the rules of an older release.
      */
-    private static final String RULES =
+    private static final String RULES_DIGEST =
             Digests.sha256Hex(
                     NftScript.replaceTable(
                             new FilterResource.Skeleton(
@@ -42,39 +47,38 @@ final class FilterFingerprint {
     /**
      * The maximum number of bytes to read from the fingerprint file, which has only three lines.
      */
-    private static final int LENGTH_MAX = 64 * 1024;
+    private static final int MAX_FILE_BYTES = 64 * 1024;
 
     private final Path file;
 
-    /**
-     * An in-memory copy of the last fingerprint, in case the file could not be written.
-     */
+    /** An in-memory copy of the last fingerprint, in case the file could not be written. */
     private @Nullable List<String> written;
 
-    FilterFingerprint(Path stateFolder) {
-        this.file = stateFolder.resolve("nft.seal");
+    FilterFingerprint(Path stateDir) {
+        this.file = stateDir.resolve("nft.seal");
     }
 
     void write(String skeletonKey, NftTable table) throws IOException {
-        var line = List.of(RULES, table.fingerprint(), skeletonKey);
-        written = line;
-        AtomicFile.write(file, String.join("\n", line) + "\n");
+        var lines = List.of(RULES_DIGEST, table.fingerprint(), skeletonKey);
+        written = lines;
+        AtomicFile.write(file, String.join("\n", lines) + "\n");
     }
 
     /**
-     * Returns the recorded key of the skeleton (the chains and rules), or empty if the table no longer matches the fingerprint.
+     * Returns the recorded key of the skeleton (the chains and rules), or empty if the table no
+     * longer matches the fingerprint.
      */
-    Optional<String> standing(NftTable table) throws IOException {
-        var line =
+    Optional<String> installedKey(NftTable table) throws IOException {
+        var lines =
                 written != null
                         ? written
                         : Files.exists(file)
-                                ? BoundedFile.beginning(file, LENGTH_MAX).lines().toList()
+                                ? BoundedFile.head(file, MAX_FILE_BYTES).lines().toList()
                                 : List.<String>of();
-        return line.size() == 3
-                        && line.get(0).equals(RULES)
-                        && line.get(1).equals(table.fingerprint())
-                ? Optional.of(line.get(2))
+        return lines.size() == 3
+                        && lines.get(0).equals(RULES_DIGEST)
+                        && lines.get(1).equals(table.fingerprint())
+                ? Optional.of(lines.get(2))
                 : Optional.empty();
     }
 

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The prefix sets in the packet filter's nftables table. Each set exists once for IPv4 and once for IPv6.
+ * The prefix sets in the packet filter's nftables table. Each set exists once for IPv4 and once for
+ * IPv6.
  */
 enum FilterSet {
     PAIRS(0, 2),
@@ -21,9 +22,7 @@ enum FilterSet {
     CLOUD(7, 1),
     OPEN(8, 1);
 
-    /**
-     * The number that identifies this set in the bookkeeping set of covered elements.
-     */
+    /** The number that identifies this set in the bookkeeping set of covered elements. */
     final int code;
 
     final int sides;
@@ -56,14 +55,12 @@ enum FilterSet {
         };
     }
 
-    /**
-     * Returns the nftables name of this set for one address family.
-     */
-    String in(boolean v6) {
-        return in(v6 ? "6" : "4");
+    /** Returns the nftables name of this set for one address family. */
+    String nftName(boolean v6) {
+        return nftName(v6 ? "6" : "4");
     }
 
-    String in(String family) {
+    String nftName(String family) {
         return name().toLowerCase(Locale.ROOT) + family;
     }
 }

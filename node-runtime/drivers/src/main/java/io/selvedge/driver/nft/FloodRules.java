@@ -12,8 +12,11 @@ import java.util.SequencedMap;
 import java.util.function.Function;
 
 /**
- * Generates the nftables chains that rate-limit senders that exceed the rate of any well-behaved node; part of {@link NftRules}.
- * <p>An update of a full set aborts the rule. A sender that does not fit into a set is therefore not limited, or is dropped without being recorded.
+ * Generates the nftables chains that rate-limit senders that exceed the rate of any well-behaved
+ * node; part of {@link NftRules}.
+ *
+ * <p>An update of a full set aborts the rule. A sender that does not fit into a set is therefore
+ * not limited, or is dropped without being recorded.
  */
 final class FloodRules {
     /** The name of the sets in which the kernel counts dropped packets per sender for an hour. */
@@ -21,9 +24,7 @@ final class FloodRules {
 
     private FloodRules() {}
 
-    /**
-     * Returns the rules of each rate-limiting chain, keyed by chain name.
-     */
+    /** Returns the rules of each rate-limiting chain, keyed by chain name. */
     static SequencedMap<String, List<String>> chains(Skeleton skeleton) {
         var chains = new LinkedHashMap<String, List<String>>();
         chains.put(
@@ -35,42 +36,44 @@ final class FloodRules {
         var floods = new ArrayList<String>();
         var gossip = rule("gossip", FloodLimits.NFT_GOSSIP);
         var reports = rule("reports", FloodLimits.NFT_REPORTS);
-        NftRules.families("udp dport %d %s".formatted(skeleton.controlPort(), gossip), floods);
-        NftRules.families("udp dport %d %s".formatted(skeleton.gatewayPort(), reports), floods);
+        NftRules.addForBothFamilies(
+                "udp dport %d %s".formatted(skeleton.controlPort(), gossip), floods);
+        NftRules.addForBothFamilies(
+                "udp dport %d %s".formatted(skeleton.gatewayPort(), reports), floods);
         chains.put("floods", floods);
-        if (skeleton.isHub()) {
-            chains.put("others", others(skeleton));
-            chains.put("ike_answers", ike(IkeLimit::ofAnswers));
-            chains.put(IkeLimit.CHAIN, IkeLimit.WAITING);
-            chains.put("ike_requests", ike(IkeLimit::ofRequests));
+        if (skeleton.limitsTcpRate()) {
+            chains.put("others", otherTrafficRules(skeleton));
+            chains.put("ike_answers", ikeRules(IkeRateLimit::responseRule));
+            chains.put(IkeRateLimit.DELAY_CHAIN, IkeRateLimit.DELAY_RULES);
+            chains.put("ike_requests", ikeRules(IkeRateLimit::requestRule));
             // Run after the host's firewall, which may depend on the packet mark that this chain
             // overwrites.
             chains.put(
                     "ike",
                     List.of(
                             "type filter hook input priority filter + 200; policy accept;",
-                            IkeLimit.ike("dport") + " goto ike_requests"));
+                            IkeRateLimit.ikeMatch("dport") + " goto ike_requests"));
         }
         return chains;
     }
 
-    private static List<String> others(Skeleton skeleton) {
+    private static List<String> otherTrafficRules(Skeleton skeleton) {
         var lines = new ArrayList<String>();
         lines.add(
                 "udp dport { %d, %d } return"
                         .formatted(skeleton.controlPort(), skeleton.gatewayPort()));
         lines.add("ct direction reply return");
-        for (var node : skeleton.unpaced()) {
+        for (var node : skeleton.rateLimitExempt()) {
             lines.add("ip%s saddr %s return".formatted(node.isV6() ? "6" : "", node));
         }
-        NftRules.families(rule("others", FloodLimits.NFT_OTHER), lines);
+        NftRules.addForBothFamilies(rule("others", FloodLimits.NFT_OTHER), lines);
         return lines;
     }
 
-    private static List<String> ike(Function<IkeLimit, String> rule) {
+    private static List<String> ikeRules(Function<IkeRateLimit, String> rule) {
         var lines = new ArrayList<String>();
-        for (var limit : IkeLimit.values()) {
-            NftRules.families(rule.apply(limit), lines);
+        for (var limit : IkeRateLimit.values()) {
+            NftRules.addForBothFamilies(rule.apply(limit), lines);
         }
         return lines;
     }

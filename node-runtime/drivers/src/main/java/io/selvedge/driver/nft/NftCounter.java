@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 /**
- * The packets and bytes that a named nftables counter has counted since the table was first created.
+ * The packets and bytes that a named nftables counter has counted since the table was first
+ * created.
  */
 public record NftCounter(long packets, long bytes) {}

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.FilterResource;
@@ -19,31 +19,36 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles the packet filter table {@code inet selvedge} through nft(8).
- * <p>Each diff is applied as one transaction. Set elements are updated individually. A change to the chains replaces the whole table atomically, so the filter is never absent. The drop counters may be read from any thread.
+ *
+ * <p>Each diff is applied as one transaction. Set elements are updated individually. A change to
+ * the chains replaces the whole table atomically, so the filter is never absent. The drop counters
+ * may be read from any thread.
  */
-public final class NftDriver implements Driver<FilterResource>, Drops {
-    private static final List<String> LIST =
+public final class NftDriver implements Driver<FilterResource>, DropCounters {
+    private static final List<String> LIST_TABLE_COMMAND =
             List.of("nft", "-s", "-j", "list", "table", "inet", "selvedge");
 
-    private static final List<String> COUNT =
+    private static final List<String> LIST_COUNTERS_COMMAND =
             List.of("nft", "-j", "list", "counters", "table", "inet", "selvedge");
 
     /**
-     * The resource key reported when the chains do not match their fingerprint, or no fingerprint was recorded.
+     * The resource key reported when the chains do not match their fingerprint, or no fingerprint
+     * was recorded.
      */
-    private static final String ALTERED = "skeleton altered";
+    private static final String ALTERED_KEY = "skeleton altered";
 
-    private final Commands commands;
-    private final FilterFingerprint seal;
+    private final CommandRunner commands;
+    private final FilterFingerprint fingerprint;
 
     /**
-     * The table read by the last call to {@link #observe}. The next diff reuses it, because listing thousands of elements takes half a second.
+     * The table read by the last call to {@link #observe}. The next diff reuses it, because listing
+     * thousands of elements takes half a second.
      */
     private @Nullable NftTable observed;
 
-    public NftDriver(Commands commands, Path stateFolder) {
+    public NftDriver(CommandRunner commands, Path stateDir) {
         this.commands = commands;
-        this.seal = new FilterFingerprint(stateFolder);
+        this.fingerprint = new FilterFingerprint(stateDir);
     }
 
     @Override
@@ -59,9 +64,9 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
         if (listed.isPresent()) {
             var table = listed.get();
             table.cover().planned().forEach(each -> keys.add(each.key()));
-            var sealed = seal.standing(table);
+            var installedKey = fingerprint.installedKey(table);
             if (table.hasChains()) {
-                keys.add(sealed.orElse(ALTERED));
+                keys.add(installedKey.orElse(ALTERED_KEY));
             }
         }
         return keys;
@@ -79,59 +84,60 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
                         ? list()
                         : Optional.of(observed);
         observed = null;
-        var planned = new TreeSet<Element>();
+        var planned = new TreeSet<FilterElement>();
         table.ifPresent(each -> planned.addAll(each.cover().planned()));
-        diff.remove().stream().flatMap(Element::parse).forEach(planned::remove);
-        diff.add().stream().flatMap(each -> Element.of(each.resource())).forEach(planned::add);
+        diff.remove().stream().flatMap(FilterElement::parse).forEach(planned::remove);
+        diff.add().stream()
+                .flatMap(each -> FilterElement.of(each.resource()))
+                .forEach(planned::add);
         if (skeleton != null || losesSkeleton) {
             replace(table, skeleton, planned);
         } else if (table.isPresent() && table.get().isComplete()) {
             change(table.get(), planned);
         } else if (table.isPresent() && table.get().hasChains()) {
             throw new IOException(
-                    "another program is modifying the nftables table inet selvedge;" + " the update must be retried");
+                    "another program is modifying the nftables table inet selvedge;"
+                            + " the update must be retried");
         } else {
             replace(table, null, planned);
         }
     }
 
-    /**
-     * Returns the drop counters by name, or an empty map if the filter table does not exist.
-     */
+    /** Returns the drop counters by name, or an empty map if the filter table does not exist. */
     @Override
     public Map<String, NftCounter> read() throws IOException {
-        return list(COUNT).map(NftTable::counters).orElse(Map.of());
+        return list(LIST_COUNTERS_COMMAND).map(NftTable::counters).orElse(Map.of());
     }
 
     @Override
-    public Map<DeniedPair, NftCounter> strangers() throws IOException {
-        var strangers = new HashMap<DeniedPair, NftCounter>();
+    public Map<DeniedPair, NftCounter> deniedPairs() throws IOException {
+        var deniedPairs = new HashMap<DeniedPair, NftCounter>();
         for (boolean v6 : new boolean[] {false, true}) {
             var set = List.of("nft", "-j", "list", "set", "inet", "selvedge", DeniedPair.set(v6));
-            list(set).ifPresent(table -> strangers.putAll(table.strangers()));
+            list(set).ifPresent(table -> deniedPairs.putAll(table.deniedPairs()));
         }
-        return strangers;
+        return deniedPairs;
     }
 
     private void replace(
             Optional<NftTable> old,
             FilterResource.@Nullable Skeleton skeleton,
-            Collection<Element> planned)
+            Collection<FilterElement> planned)
             throws IOException {
-        seal.remove();
+        fingerprint.remove();
         if (skeleton == null && planned.isEmpty()) {
             transact(NftScript.deleteTable());
             return;
         }
         var counters = old.map(NftTable::counters).orElse(Map.of());
-        transact(NftScript.replaceTable(skeleton, planned, counters, strangers()));
-        var made = list();
-        if (skeleton != null && made.isPresent()) {
-            seal.write(skeleton.key(), made.get());
+        transact(NftScript.replaceTable(skeleton, planned, counters, deniedPairs()));
+        var created = list();
+        if (skeleton != null && created.isPresent()) {
+            fingerprint.write(skeleton.key(), created.get());
         }
     }
 
-    private void change(NftTable table, SortedSet<Element> planned) throws IOException {
+    private void change(NftTable table, SortedSet<FilterElement> planned) throws IOException {
         if (planned.isEmpty() && !table.hasChains()) {
             transact(NftScript.deleteTable());
             return;
@@ -147,7 +153,7 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
     }
 
     private Optional<NftTable> list() throws IOException {
-        return list(LIST);
+        return list(LIST_TABLE_COMMAND);
     }
 
     private Optional<NftTable> list(List<String> command) throws IOException {

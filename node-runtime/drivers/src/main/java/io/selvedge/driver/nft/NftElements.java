@@ -12,34 +12,37 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Parses set elements from the JSON output of nft, including prefixes, address ranges and single addresses.
+ * Parses set elements from the JSON output of nft, including prefixes, address ranges and single
+ * addresses.
  */
 final class NftElements {
     private NftElements() {}
 
     /**
-     * Returns the prefix tuples of a set element. There are several if another program added a range that is not a single prefix.
+     * Returns the prefix tuples of a set element. There are several if another program added a
+     * range that is not a single prefix.
      */
-    static List<PrefixTuple> boxes(Object element) {
-        var boxes = new ArrayList<List<Cidr>>(List.of(List.of()));
+    static List<PrefixTuple> tuples(Object element) {
+        var tuples = new ArrayList<List<Cidr>>(List.of(List.of()));
         for (Object side : sides(element)) {
             var longer = new ArrayList<List<Cidr>>();
-            for (var start : boxes) {
+            for (var start : tuples) {
                 for (var prefix : prefixes(side)) {
                     var sides = new ArrayList<>(start);
                     sides.add(prefix);
                     longer.add(sides);
                 }
             }
-            boxes = longer;
+            tuples = longer;
         }
-        return boxes.stream().map(PrefixTuple::new).toList();
+        return tuples.stream().map(PrefixTuple::new).toList();
     }
 
     /**
-     * Parses an entry of the bookkeeping set of covered elements, which consists of the set code followed by the address and length of each prefix.
+     * Parses an entry of the bookkeeping set of covered elements, which consists of the set code
+     * followed by the address and length of each prefix.
      */
-    static Element covered(Object element) {
+    static FilterElement covered(Object element) {
         var part = sides(element).stream().map(Object::toString).toList();
         var set = FilterSet.of(Integer.parseInt(part.getFirst()));
         var sides = new ArrayList<Cidr>();
@@ -47,13 +50,13 @@ final class NftElements {
             var length = Integer.parseInt(part.get(2 + 2 * i));
             sides.add(new Cidr(IpAddress.parse(part.get(1 + 2 * i)), length));
         }
-        return new Element(set, new PrefixTuple(sides));
+        return new FilterElement(set, new PrefixTuple(sides));
     }
 
     private static List<?> sides(Object element) {
         return switch (element) {
-            case Map<?, ?> map when map.get("elem") instanceof Map<?, ?> dressed ->
-                    sides(Objects.requireNonNull(dressed.get("val")));
+            case Map<?, ?> map when map.get("elem") instanceof Map<?, ?> wrapper ->
+                    sides(Objects.requireNonNull(wrapper.get("val")));
             case Map<?, ?> map when map.get("concat") instanceof List<?> sides -> sides;
             default -> List.of(element);
         };
@@ -73,18 +76,16 @@ final class NftElements {
         return List.of(IpAddress.parse(side.toString()).asCidr());
     }
 
-    /**
-     * Returns the smallest list of prefixes that exactly covers an address range.
-     */
+    /** Returns the smallest list of prefixes that exactly covers an address range. */
     private static List<Cidr> prefixes(IpAddress first, IpAddress last) {
         var prefixes = new ArrayList<Cidr>();
         var end = last.toBigInteger();
         for (var next = first.toBigInteger(); next.compareTo(end) <= 0; ) {
-            var room = end.subtract(next).add(BigInteger.ONE).bitLength() - 1;
+            var maxHostBits = end.subtract(next).add(BigInteger.ONE).bitLength() - 1;
             int zeros = next.signum() == 0 ? first.bits() : next.getLowestSetBit();
-            int free = Math.min(zeros, room);
-            prefixes.add(new Cidr(address(next, first.bits()), first.bits() - free));
-            next = next.add(BigInteger.ONE.shiftLeft(free));
+            int hostBits = Math.min(zeros, maxHostBits);
+            prefixes.add(new Cidr(address(next, first.bits()), first.bits() - hostBits));
+            next = next.add(BigInteger.ONE.shiftLeft(hostBits));
         }
         return Collections.unmodifiableList(prefixes);
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.plan.HostConfig;
 import java.io.IOException;
 import java.time.Duration;
@@ -14,13 +14,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects signs of packet loss with nftables quotas. The kernel sends a notification when a quota is depleted, so no polling is needed while traffic is healthy.
- * <p>Each alarm has its own table. On a kernel without quota support the alarm is unavailable, and other checks must detect the problem.
+ * Detects signs of packet loss with nftables quotas. The kernel sends a notification when a quota
+ * is depleted, so no polling is needed while traffic is healthy.
+ *
+ * <p>Each alarm has its own table. On a kernel without quota support the alarm is unavailable, and
+ * other checks must detect the problem.
  */
 public enum NftQuotaAlarm {
-    /**
-     * Fires when a pod retransmits the SYN of a TCP connection through a tunnel.
-     */
+    /** Fires when a pod retransmits the SYN of a TCP connection through a tunnel. */
     UNANSWERED(
             "selvedge-unanswered",
             """
@@ -32,8 +33,11 @@ public enum NftQuotaAlarm {
             List.of()),
 
     /**
-     * Fires when a ping is relayed between tunnels and the previous ping between the same addresses never left this host.
-     * <p>Such pings are then traced until one leaves. The trace rule is added only after the alarm fires, because any trace rule adds overhead to every chain on the host.
+     * Fires when a ping is relayed between tunnels and the previous ping between the same addresses
+     * never left this host.
+     *
+     * <p>Such pings are then traced until one leaves. The trace rule is added only after the alarm
+     * fires, because any trace rule adds overhead to every chain on the host.
      */
     UNRELAYED(
             "selvedge-unrelayed",
@@ -65,41 +69,40 @@ public enum NftQuotaAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(NftQuotaAlarm.class);
 
     /**
-     * The minimum interval between two alarms, because pods may repeatedly connect to destinations that do not exist.
+     * The minimum interval between two alarms, because pods may repeatedly connect to destinations
+     * that do not exist.
      */
-    private static final Duration REST = Duration.ofSeconds(30);
+    private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
 
     /**
-     * The delay before the alarm's table is recreated, because the program that deleted it may still be making changes.
+     * The delay before the alarm's table is recreated, because the program that deleted it may
+     * still be making changes.
      */
-    private static final Duration SETTLING = Duration.ofSeconds(5);
+    private static final Duration REARM_DELAY = Duration.ofSeconds(5);
 
     private final String name;
     private final String chains;
 
-    /**
-     * The nft script that inserts additional rules after the alarm has fired.
-     */
-    private final String tripped;
+    /** The nft script that inserts additional rules after the alarm has fired. */
+    private final String onFireRules;
 
-    NftQuotaAlarm(String name, String chains, List<String> tripped) {
-        this.tripped =
-                tripped.stream()
+    NftQuotaAlarm(String name, String chains, List<String> onFireRules) {
+        this.onFireRules =
+                onFireRules.stream()
                         .map(rule -> "insert rule inet %s %s\n".formatted(name, rule))
                         .collect(Collectors.joining());
         this.name = name;
         this.chains = chains;
     }
 
-    /**
-     * Returns the family and name of the alarm's table, in nft(8) syntax.
-     */
+    /** Returns the family and name of the alarm's table, in nft(8) syntax. */
     public String table() {
         return "inet " + name;
     }
 
     /**
-     * Returns the name of the alarm's table without the family, as it appears in the kernel's quota notifications.
+     * Returns the name of the alarm's table without the family, as it appears in the kernel's quota
+     * notifications.
      */
     public String tableName() {
         return name;
@@ -107,25 +110,25 @@ public enum NftQuotaAlarm {
 
     /**
      * Arms the alarm by installing its table after a short delay.
-     * @param listener runs on its own thread when the alarm fires; the table is not reset until the listener returns
+     *
+     * @param listener runs on its own thread when the alarm fires; the table is not reset until the
+     *     listener returns
      */
-    public Stretched stretch(Commands commands, Runnable listener) {
-        var wire = new Stretched(commands, listener);
-        wire.renew();
-        return wire;
+    public Armed arm(CommandRunner commands, Runnable listener) {
+        var armed = new Armed(commands, listener);
+        armed.rearm();
+        return armed;
     }
 
-    /**
-     * A quota alarm that has been armed on a host. Thread-safe.
-     */
-    public final class Stretched {
-        private final Commands commands;
+    /** A quota alarm that has been armed on a host. Thread-safe. */
+    public final class Armed {
+        private final CommandRunner commands;
         private final Runnable listener;
-        private final AtomicBoolean rests = new AtomicBoolean();
-        private final AtomicBoolean tells = new AtomicBoolean();
-        private volatile long restsUntil = System.nanoTime();
+        private final AtomicBoolean rearmScheduled = new AtomicBoolean();
+        private final AtomicBoolean firing = new AtomicBoolean();
+        private volatile long nextArmAt = System.nanoTime();
 
-        private Stretched(Commands commands, Runnable listener) {
+        private Armed(CommandRunner commands, Runnable listener) {
             this.commands = commands;
             this.listener = listener;
         }
@@ -133,44 +136,45 @@ public enum NftQuotaAlarm {
         /**
          * Fires the alarm. Call this when the kernel reports that the alarm's quota is depleted.
          */
-        public void trip() {
-            if (tells.compareAndSet(false, true)) {
-                Thread.ofVirtual().name(name).start(this::tell);
+        public void fire() {
+            if (firing.compareAndSet(false, true)) {
+                Thread.ofVirtual().name(name).start(this::runListener);
             }
         }
 
-        private void tell() {
+        private void runListener() {
             try {
-                if (!tripped.isEmpty()) {
-                    load(tripped);
+                if (!onFireRules.isEmpty()) {
+                    load(onFireRules);
                 }
                 listener.run();
             } finally {
-                tells.set(false);
-                renew();
+                firing.set(false);
+                rearm();
             }
         }
 
         /**
-         * Schedules the alarm's table to be recreated, for example because another program may have deleted it.
+         * Schedules the alarm's table to be recreated, for example because another program may have
+         * deleted it.
          */
-        public void renew() {
-            if (rests.compareAndSet(false, true)) {
-                long pause = Math.max(restsUntil - System.nanoTime(), SETTLING.toNanos());
+        public void rearm() {
+            if (rearmScheduled.compareAndSet(false, true)) {
+                long delayNanos = Math.max(nextArmAt - System.nanoTime(), REARM_DELAY.toNanos());
                 Thread.ofVirtual()
                         .name(name)
                         .start(() -> {
-                            LockSupport.parkNanos(pause);
-                            restsUntil = System.nanoTime() + REST.toNanos();
-                            rests.set(false);
-                            if (!tells.get()) {
-                                make();
+                            LockSupport.parkNanos(delayNanos);
+                            nextArmAt = System.nanoTime() + MIN_ALARM_INTERVAL.toNanos();
+                            rearmScheduled.set(false);
+                            if (!firing.get()) {
+                                installTable();
                             }
                         });
             }
         }
 
-        private void make() {
+        private void installTable() {
             var tunnels = "{ %s }".formatted(String.join(", ", HostConfig.TUNNEL_DEVICES));
             var script =
                     """
@@ -188,7 +192,11 @@ public enum NftQuotaAlarm {
             try {
                 commands.run(script, "nft", "-f", "-");
             } catch (IOException failed) {
-                LOG.atInfo().log("failed to install the optional nftables table {}, continuing" + " without it: {}", name, failed.getMessage());
+                LOG.atInfo().log(
+                        "failed to install the optional nftables table {}, continuing"
+                                + " without it: {}",
+                        name,
+                        failed.getMessage());
             }
         }
     }

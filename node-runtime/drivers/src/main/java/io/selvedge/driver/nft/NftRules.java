@@ -16,12 +16,13 @@ import java.util.stream.Collectors;
 
 /**
  * Renders the chains of the packet filter table as nft(8) text.
- * <p>The filter protects the cluster, fabric and Service prefixes, and lets other traffic pass. No rule accepts traffic between protected addresses just because a connection is established, so removing an allowed pair cuts its connections immediately.
+ *
+ * <p>The filter protects the cluster, fabric and Service prefixes, and lets other traffic pass. No
+ * rule accepts traffic between protected addresses just because a connection is established, so
+ * removing an allowed pair cuts its connections immediately.
  */
 final class NftRules {
-    /**
-     * The names of the drop counters, one per reason, in the order in which nft lists them.
-     */
+    /** The names of the drop counters, one per reason, in the order in which nft lists them. */
     static final List<String> COUNTERS =
             List.of(
                     "clear_dropped",
@@ -31,60 +32,61 @@ final class NftRules {
                     "service_dropped",
                     "spoof_dropped");
 
-    private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
+    private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
     private static final List<FilterSet> PROTECTED =
             List.of(FilterSet.CLUSTER, FilterSet.FABRIC, FilterSet.SERVICES);
 
-    /**
-     * Whether the kernel supports XFRM, which the {@code rt ipsec} match requires.
-     */
-    private static final boolean XFRM =
+    /** Whether the kernel supports XFRM, which the {@code rt ipsec} match requires. */
+    private static final boolean HAS_XFRM =
             Files.exists(Path.of("/proc/sys/net/core/xfrm_acq_expires"));
 
     /**
-     * The packet mark for packets that were routed to a tunnel device. After an XFRM interface, a packet traverses postrouting again before it is encrypted, with the uplink as its output device. The mark distinguishes it from a packet captured by a foreign VPN.
+     * The packet mark for packets that were routed to a tunnel device. After an XFRM interface, a
+     * packet traverses postrouting again before it is encrypted, with the uplink as its output
+     * device. The mark distinguishes it from a packet captured by a foreign VPN.
      */
-    private static final String TUNNELLED = "0x800";
+    private static final String TUNNEL_MARK = "0x800";
 
     private final StringBuilder text = new StringBuilder();
     private final FilterResource.Skeleton skeleton;
-    private final String local;
-    private final String inside;
+    private final String localDevices;
+    private final String internalDevices;
 
     private NftRules(FilterResource.Skeleton skeleton) {
         var devices = new TreeSet<>(skeleton.localDevices());
         this.skeleton = skeleton;
-        this.local = names(devices);
+        this.localDevices = names(devices);
         devices.addAll(skeleton.tunnelDevices());
         devices.add("lo");
-        this.inside = names(devices);
+        this.internalDevices = names(devices);
     }
 
     static String render(FilterResource.Skeleton skeleton) {
         var rules = new NftRules(skeleton);
-        rules.near();
-        rules.host();
-        rules.served();
-        rules.strangers();
+        rules.underlayChain();
+        rules.hostNatChain();
+        rules.serviceChain();
+        rules.deniedChain();
         FloodRules.chains(skeleton)
                 .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
-        rules.hooks();
-        rules.judge();
-        rules.fabric();
-        rules.spoof();
-        rules.backstop();
+        rules.baseChains();
+        rules.policyChain();
+        rules.fabricChain();
+        rules.antiSpoofChains();
+        rules.cleartextGuardChain();
         rules.masquerade();
-        rules.standIn();
+        rules.natTraversalChain();
         return rules.text.toString();
     }
 
-    private void hooks() {
-        var forward = new ArrayList<>(List.of(clamp()));
-        families("IP saddr . IP daddr @pairsN accept", forward);
-        families("oifname != " + inside + " IP saddr @ownN IP daddr @lanN accept", forward);
-        families(
+    private void baseChains() {
+        var forward = new ArrayList<>(List.of(mssClampRule()));
+        addForBothFamilies("IP saddr . IP daddr @pairsN accept", forward);
+        addForBothFamilies(
+                "oifname != " + internalDevices + " IP saddr @ownN IP daddr @lanN accept", forward);
+        addForBothFamilies(
                 "iifname != "
-                        + inside
+                        + internalDevices
                         + " IP saddr @lanN IP daddr @ownN ct state established,related accept",
                 forward);
         forward.add("jump judge");
@@ -95,45 +97,45 @@ final class NftRules {
         var input = new ArrayList<String>();
         input.add(
                 "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
-                        .formatted(stun("0x0101"), HostConfig.STAND_IN_PORT));
+                        .formatted(stun("0x0101"), HostConfig.PUNCH_PORT));
         var untunnelled =
                 skeleton.tunnelDevices().stream()
                         .map(each -> "iifname != \"%s\" ".formatted(device(each)))
                         .collect(Collectors.joining());
-        input.addAll(outside(untunnelled, "daddr", "saddr"));
+        input.addAll(fastPathRules(untunnelled, "daddr", "saddr"));
         input.addAll(
                 List.of(
                         "iifname \"lo\" accept",
-                        "iifname != " + inside + " jump near",
+                        "iifname != " + internalDevices + " jump near",
                         "udp dport { %d, %d } jump floods"
                                 .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
                         "ct status dnat jump host"));
-        if (skeleton.isHub()) {
+        if (skeleton.limitsTcpRate()) {
             input.add("jump others");
         }
-        input.addAll(StreamLimit.SEGMENTS.rules(skeleton));
-        input.addAll(StreamLimit.OCTETS.rules(skeleton));
+        input.addAll(TcpRateLimit.SEGMENTS.rules(skeleton));
+        input.addAll(TcpRateLimit.OCTETS.rules(skeleton));
         input.add("jump judge");
         chain(
                 "input",
                 "type filter hook input priority filter; policy accept;",
                 input.toArray(String[]::new));
 
-        var output = outside("", "daddr", "saddr");
-        if (skeleton.isHub()) {
-            output.addFirst(IkeLimit.ike("sport") + " jump ike_answers");
+        var output = fastPathRules("", "daddr", "saddr");
+        if (skeleton.limitsTcpRate()) {
+            output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_answers");
         }
         output.add("oifname \"lo\" accept");
         if (!skeleton.localDevices().isEmpty()) {
             // A bridge sends multicast membership reports from any of its addresses.
-            output.add("oifname " + local + " ip daddr 224.0.0.0/24 accept");
-            output.add("oifname " + local + " ip6 daddr ff02::/16 accept");
+            output.add("oifname " + localDevices + " ip daddr 224.0.0.0/24 accept");
+            output.add("oifname " + localDevices + " ip6 daddr ff02::/16 accept");
         }
-        output.add("oifname != " + inside + " jump near");
+        output.add("oifname != " + internalDevices + " jump near");
         output.add("ct status dnat jump host");
-        families("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
-        families("IP daddr @openN " + unprotected("saddr") + " accept", output);
-        output.addAll(StreamLimit.CONNECTIONS.rules(skeleton));
+        addForBothFamilies("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
+        addForBothFamilies("IP daddr @openN " + unprotected("saddr") + " accept", output);
+        output.addAll(TcpRateLimit.CONNECTIONS.rules(skeleton));
         output.add("jump judge");
         chain(
                 "output",
@@ -142,23 +144,27 @@ final class NftRules {
     }
 
     /**
-     * Returns fast-path rules that accept packets whose addresses are outside the protected prefixes, mainly ESP packets. No later rule would drop these packets. The prefixes are inlined because that is much cheaper than a set lookup.
+     * Returns fast-path rules that accept packets whose addresses are outside the protected
+     * prefixes, mainly ESP packets. No later rule would drop these packets. The prefixes are
+     * inlined because that is much cheaper than a set lookup.
      */
-    private List<String> outside(String condition, String... sides) {
+    private List<String> fastPathRules(String condition, String... sides) {
         var lines = new ArrayList<String>();
-        for (var family : skeleton.within().isEmpty() ? List.<String>of() : List.of("ip", "ip6")) {
+        for (var ipKeyword :
+                skeleton.protectedCidrs().isEmpty() ? List.<String>of() : List.of("ip", "ip6")) {
             var prefixes =
-                    skeleton.within().stream()
-                            .filter(each -> each.isV6() == family.equals("ip6"))
+                    skeleton.protectedCidrs().stream()
+                            .filter(each -> each.isV6() == ipKeyword.equals("ip6"))
                             .toList();
             var line =
                     new StringBuilder(
                             prefixes.isEmpty()
-                                    ? "meta nfproto ipv%d ".formatted(family.equals("ip") ? 4 : 6)
+                                    ? "meta nfproto ipv%d "
+                                            .formatted(ipKeyword.equals("ip") ? 4 : 6)
                                     : "");
             for (var side : sides) {
                 prefixes.forEach(
-                        prefix -> line.append("%s %s != %s ".formatted(family, side, prefix)));
+                        prefix -> line.append("%s %s != %s ".formatted(ipKeyword, side, prefix)));
             }
             lines.add(line + condition + "accept");
         }
@@ -166,78 +172,90 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that checks packets translated from the pod gateway to the host's own address, using their original addresses.
+     * Renders the chain that checks packets translated from the pod gateway to the host's own
+     * address, using their original addresses.
      */
-    private void host() {
-        chain("host", "", family("ct original IP saddr . ct original IP daddr @pairsN accept"));
+    private void hostNatChain() {
+        chain(
+                "host",
+                "",
+                forBothFamilies("ct original IP saddr . ct original IP daddr @pairsN accept"));
     }
 
     /**
-     * Renders the chain that checks Service traffic by its translated addresses, as they appear on the wire. The first packet of a connection has not yet had the SNAT that a tunnel requires, so it is checked by its destination only.
+     * Renders the chain that checks Service traffic by its translated addresses, as they appear on
+     * the wire. The first packet of a connection has not yet had the SNAT that a tunnel requires,
+     * so it is checked by its destination only.
      */
-    private void served() {
+    private void serviceChain() {
         var tunnels = names(skeleton.tunnelDevices());
         var lines = new ArrayList<String>();
-        families("ct reply IP daddr . ct reply IP saddr @pairsN accept", lines);
-        families(
+        addForBothFamilies("ct reply IP daddr . ct reply IP saddr @pairsN accept", lines);
+        addForBothFamilies(
                 "ct original IP daddr @servicesN "
                         + unprotected("saddr").replace("IP", "ct reply IP")
                         + " accept",
                 lines);
         lines.add("ct status confirmed return");
-        families("ct original IP daddr @servicesN fib saddr type local accept", lines);
-        families(
+        addForBothFamilies("ct original IP daddr @servicesN fib saddr type local accept", lines);
+        addForBothFamilies(
                 "iifname != %s oifname %1$s %s accept".formatted(tunnels, unprotected("saddr")),
                 lines);
         chain("served", "", lines.toArray(String[]::new));
     }
 
     /**
-     * Renders the chain that accepts traffic on the host's underlay network where that network overlaps the protected prefixes.
+     * Renders the chain that accepts traffic on the host's underlay network where that network
+     * overlaps the protected prefixes.
      */
-    private void near() {
+    private void underlayChain() {
         var lines = new ArrayList<String>();
-        families("IP saddr @underlayN IP daddr @underlayN accept", lines);
-        families("IP saddr @underlayN " + unprotected("daddr") + " accept", lines);
-        families("IP daddr @underlayN " + unprotected("saddr") + " accept", lines);
+        addForBothFamilies("IP saddr @underlayN IP daddr @underlayN accept", lines);
+        addForBothFamilies("IP saddr @underlayN " + unprotected("daddr") + " accept", lines);
+        addForBothFamilies("IP daddr @underlayN " + unprotected("saddr") + " accept", lines);
         chain("near", "", lines.toArray(String[]::new));
     }
 
     /**
-     * Renders the main policy chain. In addition to the allowed pairs, it lets local pods connect to unprotected addresses, and lets unprotected addresses reply and reach published ports.
+     * Renders the main policy chain. In addition to the allowed pairs, it lets local pods connect
+     * to unprotected addresses, and lets unprotected addresses reply and reach published ports.
      */
-    private void judge() {
+    private void policyChain() {
         var lines = new ArrayList<String>();
         lines.add(
                 "icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit,"
                         + " nd-neighbor-advert } ip6 hoplimit 255 accept");
-        families("IP saddr . IP daddr @pairsN accept", lines);
+        addForBothFamilies("IP saddr . IP daddr @pairsN accept", lines);
         lines.add("ct status dnat jump served");
-        families("IP saddr @cloudN IP daddr @openN accept", lines);
-        families("IP saddr @openN IP daddr @cloudN accept", lines);
-        families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
-        families("IP saddr @fabricN IP daddr @fabricN jump fabric", lines);
+        addForBothFamilies("IP saddr @cloudN IP daddr @openN accept", lines);
+        addForBothFamilies("IP saddr @openN IP daddr @cloudN accept", lines);
+        addForBothFamilies("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
+        addForBothFamilies("IP saddr @fabricN IP daddr @fabricN jump fabric", lines);
         lines.add(
                 "icmp type { destination-unreachable, time-exceeded, parameter-problem }"
                         + " ct state related accept");
         lines.add(
                 "icmpv6 type { destination-unreachable, packet-too-big, time-exceeded,"
                         + " parameter-problem } ct state related accept");
-        families("IP saddr @ownN " + unprotected("daddr") + " accept", lines);
-        var answer = "IP daddr @ownN " + unprotected("saddr");
-        families(answer + " ct state established,related accept", lines);
-        families(answer + " ct status dnat accept", lines);
-        families("IP daddr @openN " + unprotected("saddr") + " ct status dnat accept", lines);
-        families("IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
-        touching("goto denied", lines);
+        addForBothFamilies("IP saddr @ownN " + unprotected("daddr") + " accept", lines);
+        var reply = "IP daddr @ownN " + unprotected("saddr");
+        addForBothFamilies(reply + " ct state established,related accept", lines);
+        addForBothFamilies(reply + " ct status dnat accept", lines);
+        addForBothFamilies(
+                "IP daddr @openN " + unprotected("saddr") + " ct status dnat accept", lines);
+        addForBothFamilies(
+                "IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
+        matchProtected("goto denied", lines);
         lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto denied");
         chain("judge", "", lines.toArray(String[]::new));
     }
 
     /**
-     * Renders the chain that drops packets between addresses that may not communicate, and counts them by prefix pair. A full set aborts only the counting rule, so the packet is always dropped.
+     * Renders the chain that drops packets between addresses that may not communicate, and counts
+     * them by prefix pair. A full set aborts only the counting rule, so the packet is always
+     * dropped.
      */
-    private void strangers() {
+    private void deniedChain() {
         chain(
                 "strangers",
                 "",
@@ -249,43 +267,49 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that accepts control traffic between fabric addresses. A packet from an allowed TCP source port cannot open a new connection.
+     * Renders the chain that accepts control traffic between fabric addresses. A packet from an
+     * allowed TCP source port cannot open a new connection.
      */
-    private void fabric() {
+    private void fabricChain() {
         var lines = new ArrayList<String>();
         lines.add("udp dport " + skeleton.controlPort() + " accept");
         lines.add("udp dport " + skeleton.gatewayPort() + " accept");
-        service(skeleton.clusterPort(), lines);
+        allowTcpPort(skeleton.clusterPort(), lines);
         if (skeleton.apiPort() != 0) {
-            service(skeleton.apiPort(), lines);
+            allowTcpPort(skeleton.apiPort(), lines);
         }
         lines.add("icmp type { echo-request, echo-reply } accept");
         lines.add("icmpv6 type { echo-request, echo-reply } accept");
         chain("fabric", "", lines.toArray(String[]::new));
     }
 
-    private static void service(int port, List<String> lines) {
+    private static void allowTcpPort(int port, List<String> lines) {
         lines.add("tcp dport " + port + " accept");
         lines.add("tcp sport " + port + " tcp flags & (fin | syn | rst | ack) != syn accept");
     }
 
     /**
-     * Renders the anti-spoofing chains, which run before NAT and check protected addresses against the input device.
+     * Renders the anti-spoofing chains, which run before NAT and check protected addresses against
+     * the input device.
      */
-    private void spoof() {
+    private void antiSpoofChains() {
         var lines =
-                new ArrayList<>(byName("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
-        lines.addAll(outside("", "daddr", "saddr"));
-        lines.addAll(byName("iifname", skeleton.localDevices(), "goto spoof_local"));
+                new ArrayList<>(
+                        rulePerDevice("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
+        lines.addAll(fastPathRules("", "daddr", "saddr"));
+        lines.addAll(rulePerDevice("iifname", skeleton.localDevices(), "goto spoof_local"));
         lines.add("iifname \"lo\" accept");
         lines.add("jump near");
-        families("IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
+        addForBothFamilies(
+                "IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
 
-        touching("counter name \"spoof_dropped\" drop", lines);
+        matchProtected("counter name \"spoof_dropped\" drop", lines);
         var tunnelled =
                 new ArrayList<>(
-                        List.of(family("IP saddr @ownN counter name \"spoof_dropped\" drop")));
-        if (skeleton.oneWay()) {
+                        List.of(
+                                forBothFamilies(
+                                        "IP saddr @ownN counter name \"spoof_dropped\" drop")));
+        if (skeleton.asymmetric()) {
             // Conntrack marks a connection as invalid if it sees only one direction, and kube-proxy
             // drops invalid packets.
             skeleton.tunnelDevices()
@@ -296,10 +320,10 @@ final class NftRules {
         }
         chain("spoof_tunnel", "", tunnelled.toArray(String[]::new));
         var locals = new ArrayList<String>();
-        families("IP saddr @ownN accept", locals);
+        addForBothFamilies("IP saddr @ownN accept", locals);
         for (var set : PROTECTED) {
-            var claimed = "IP saddr @" + set.in("N");
-            families(claimed + " counter name \"spoof_dropped\" drop", locals);
+            var sourceMatch = "IP saddr @" + set.nftName("N");
+            addForBothFamilies(sourceMatch + " counter name \"spoof_dropped\" drop", locals);
         }
         chain("spoof_local", "", locals.toArray(String[]::new));
         chain(
@@ -309,24 +333,25 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that runs after all NAT and drops packets to protected addresses that would leave the host unencrypted.
+     * Renders the chain that runs after all NAT and drops packets to protected addresses that would
+     * leave the host unencrypted.
      */
-    private void backstop() {
-        var lines = outside("", "daddr");
-        families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
-        lines.addAll(byName("oifname", skeleton.localDevices(), "accept"));
-        if (XFRM) {
+    private void cleartextGuardChain() {
+        var lines = fastPathRules("", "daddr");
+        addForBothFamilies("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
+        lines.addAll(rulePerDevice("oifname", skeleton.localDevices(), "accept"));
+        if (HAS_XFRM) {
             lines.add(
                     "oifname %s meta mark set meta mark | %s accept"
-                            .formatted(names(skeleton.tunnelDevices()), TUNNELLED));
-            lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNELLED));
+                            .formatted(names(skeleton.tunnelDevices()), TUNNEL_MARK));
+            lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
         }
-        lines.add("oifname " + inside + " accept");
-        families("IP daddr @lanN accept", lines);
-        families("IP daddr @underlayN fib saddr type local accept", lines);
+        lines.add("oifname " + internalDevices + " accept");
+        addForBothFamilies("IP daddr @lanN accept", lines);
+        addForBothFamilies("IP daddr @underlayN fib saddr type local accept", lines);
         for (var set : List.of(FilterSet.CLUSTER, FilterSet.FABRIC)) {
-            var leaves = "IP daddr @" + set.in("N");
-            families(leaves + " counter name \"clear_dropped\" drop", lines);
+            var match = "IP daddr @" + set.nftName("N");
+            addForBothFamilies(match + " counter name \"clear_dropped\" drop", lines);
         }
         chain(
                 "backstop",
@@ -336,9 +361,9 @@ final class NftRules {
 
     private void masquerade() {
         var lines = new ArrayList<String>();
-        var leaves = "oifname != " + inside + " IP saddr @ownN ";
-        families(leaves + unprotected("daddr") + " masquerade", lines);
-        families(leaves + "IP daddr @lanN masquerade", lines);
+        var match = "oifname != " + internalDevices + " IP saddr @ownN ";
+        addForBothFamilies(match + unprotected("daddr") + " masquerade", lines);
+        addForBothFamilies(match + "IP daddr @lanN masquerade", lines);
         chain(
                 "translate",
                 "type nat hook postrouting priority srcnat; policy accept;",
@@ -346,37 +371,43 @@ final class NftRules {
     }
 
     /**
-     * Returns the rule that clamps the TCP MSS to the tunnel MTU, so that TCP works even if ICMP is blocked.
+     * Returns the rule that clamps the TCP MSS to the tunnel MTU, so that TCP works even if ICMP is
+     * blocked.
      */
-    private String clamp() {
+    private String mssClampRule() {
         return "tcp flags syn oifname %s tcp option maxseg size set rt mtu"
                 .formatted(names(skeleton.tunnelDevices()));
     }
 
     /**
-     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to 4500. It runs before conntrack, so the host's firewall opens for the IKE daemon's port just as the NAT does.
+     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to
+     * 4500. It runs before conntrack, so the host's firewall opens for the IKE daemon's port just
+     * as the NAT does.
      */
-    private void standIn() {
-        var from = "udp sport " + HostConfig.STAND_IN_PORT;
+    private void natTraversalChain() {
+        var from = "udp sport " + HostConfig.PUNCH_PORT;
         chain(
                 "substitute",
                 "type filter hook output priority raw; policy accept;",
-                "udp sport != %d accept".formatted(HostConfig.STAND_IN_PORT),
+                "udp sport != %d accept".formatted(HostConfig.PUNCH_PORT),
                 "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
                 from + " udp length 9 @th,64,8 0xff udp sport set 4500");
     }
 
     /**
-     * Returns an nftables match for a STUN message, based on its type and magic cookie (RFC 8489, 5).
+     * Returns an nftables match for a STUN message, based on its type and magic cookie (RFC 8489,
+     * 5).
      */
     private static String stun(String type) {
         return "@th,64,16 %s @th,96,32 0x2112a442".formatted(type);
     }
 
     /**
-     * Returns one rule per device name. This is used on the hot path, where comparing names directly is cheaper than a set lookup.
+     * Returns one rule per device name. This is used on the hot path, where comparing names
+     * directly is cheaper than a set lookup.
      */
-    private static List<String> byName(String side, Collection<String> devices, String verdict) {
+    private static List<String> rulePerDevice(
+            String side, Collection<String> devices, String verdict) {
         return devices.stream()
                 .map(each -> "%s \"%s\" %s".formatted(side, device(each), verdict))
                 .toList();
@@ -384,22 +415,22 @@ final class NftRules {
 
     private static String unprotected(String side) {
         return PROTECTED.stream()
-                .map(set -> "IP " + side + " != @" + set.in("N"))
+                .map(set -> "IP " + side + " != @" + set.nftName("N"))
                 .collect(Collectors.joining(" "));
     }
 
-    private static void touching(String verdict, List<String> lines) {
+    private static void matchProtected(String verdict, List<String> lines) {
         for (var set : PROTECTED) {
-            families("IP saddr @" + set.in("N") + " " + verdict, lines);
-            families("IP daddr @" + set.in("N") + " " + verdict, lines);
+            addForBothFamilies("IP saddr @" + set.nftName("N") + " " + verdict, lines);
+            addForBothFamilies("IP daddr @" + set.nftName("N") + " " + verdict, lines);
         }
     }
 
-    static void families(String line, List<String> lines) {
-        lines.addAll(List.of(family(line)));
+    static void addForBothFamilies(String line, List<String> lines) {
+        lines.addAll(List.of(forBothFamilies(line)));
     }
 
-    private static String[] family(String line) {
+    private static String[] forBothFamilies(String line) {
         return new String[] {
             line.replace("IP", "ip").replaceAll("(@[a-z]+)N\\b", "$14"),
             line.replace("IP", "ip6").replaceAll("(@[a-z]+)N\\b", "$16")
@@ -424,7 +455,7 @@ final class NftRules {
     }
 
     private static String device(String name) {
-        if (!DEVICE.matcher(name).matches()) {
+        if (!DEVICE_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("invalid network device name '" + name + "'");
         }
         return name;

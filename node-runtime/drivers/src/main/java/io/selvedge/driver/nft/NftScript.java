@@ -17,22 +17,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates scripts for {@code nft -f -} that create, update or delete the packet filter table. Each script is one atomic transaction.
+ * Generates scripts for {@code nft -f -} that create, update or delete the packet filter table.
+ * Each script is one atomic transaction.
  */
 final class NftScript {
     static final String TABLE = "inet selvedge";
     static final SortedSet<String> SETS = new TreeSet<>();
 
     private static final int ELEMENTS_PER_LINE = 200;
-    private static final String FLEETING =
+    private static final String TIMEOUT_SET_FORMAT =
             "\tset %s%s { %s; size %d; flags dynamic,timeout; timeout %ds; }\n";
     private static final boolean[] FAMILIES = {false, true};
 
     static {
         for (boolean v6 : FAMILIES) {
-            SETS.add(covered(v6));
+            SETS.add(coveredSet(v6));
             for (var set : FilterSet.values()) {
-                SETS.add(set.in(v6));
+                SETS.add(set.nftName(v6));
             }
         }
     }
@@ -40,15 +41,16 @@ final class NftScript {
     private NftScript() {}
 
     /**
-     * Returns the name of the bookkeeping set that records the covered elements of an address family (see {@link IntervalCover}). No rule refers to this set.
+     * Returns the name of the bookkeeping set that records the covered elements of an address
+     * family (see {@link IntervalCover}). No rule refers to this set.
      */
-    static String covered(boolean v6) {
+    static String coveredSet(boolean v6) {
         return v6 ? "covered6" : "covered4";
     }
 
     static Optional<FilterSet> setOf(String name) {
         for (var set : FilterSet.values()) {
-            if (name.equals(set.in(false)) || name.equals(set.in(true))) {
+            if (name.equals(set.nftName(false)) || name.equals(set.nftName(true))) {
                 return Optional.of(set);
             }
         }
@@ -59,11 +61,9 @@ final class NftScript {
         return "add table " + TABLE + "\ndelete table " + TABLE + "\n";
     }
 
-    /**
-     * Returns a script that replaces the whole filter table, with all counters at zero.
-     */
+    /** Returns a script that replaces the whole filter table, with all counters at zero. */
     static String replaceTable(
-            FilterResource.@Nullable Skeleton skeleton, Collection<Element> planned) {
+            FilterResource.@Nullable Skeleton skeleton, Collection<FilterElement> planned) {
         return replaceTable(skeleton, planned, Map.of(), Map.of());
     }
 
@@ -72,9 +72,9 @@ final class NftScript {
      */
     static String replaceTable(
             FilterResource.@Nullable Skeleton skeleton,
-            Collection<Element> planned,
+            Collection<FilterElement> planned,
             Map<String, NftCounter> counters,
-            Map<DeniedPair, NftCounter> strangers) {
+            Map<DeniedPair, NftCounter> deniedPairs) {
         var text = new StringBuilder(deleteTable()).append("table " + TABLE + " {\n");
         for (var name : NftRules.COUNTERS) {
             var count = counters.getOrDefault(name, new NftCounter(0, 0));
@@ -86,154 +86,166 @@ final class NftScript {
             var type = v6 ? "ipv6_addr" : "ipv4_addr";
             for (var set : FilterSet.values()) {
                 var key = set.sides == 2 ? "type " + type + " . " + type : addressKey(v6);
-                text.append("\tset %s { %s; flags interval; }\n".formatted(set.in(v6), key));
+                text.append("\tset %s { %s; flags interval; }\n".formatted(set.nftName(v6), key));
             }
             text.append(
                     "\tset %s { type mark . %s . mark . %s . mark; }\n"
-                            .formatted(covered(v6), type, type));
+                            .formatted(coveredSet(v6), type, type));
             text.append(
                     "\tset %s { type %s . %s; size %d; flags dynamic; }\n"
-                            .formatted(DeniedPair.set(v6), type, type, DeniedPair.COUNTED_MAX));
-            senders(v6 ? "6" : "4", addressKey(v6), text);
+                            .formatted(DeniedPair.set(v6), type, type, DeniedPair.MAX_COUNTED));
+            appendRateLimitSets(v6 ? "6" : "4", addressKey(v6), text);
         }
         if (skeleton != null) {
-            if (skeleton.isHub()) {
-                requests(text);
+            if (skeleton.limitsTcpRate()) {
+                appendIkeSets(text);
             }
             text.append(NftRules.render(skeleton));
         }
         text.append("}\n");
         var cover = IntervalCover.of(planned);
-        elements("add", text, group(cover.standing()));
+        elements("add", text, group(cover.installed()));
         coveredElements("add", text, cover.covered());
-        elements("add", text, counted(strangers));
+        elements("add", text, deniedElements(deniedPairs));
         return text.toString();
     }
 
     /**
-     * Returns the key declaration for a set of addresses, in a form that every nft(8) version can list. This matters because the container image and the host can have different nft versions.
+     * Returns the key declaration for a set of addresses, in a form that every nft(8) version can
+     * list. This matters because the container image and the host can have different nft versions.
      */
     static String addressKey(boolean v6) {
         return v6 ? "typeof ip6 saddr" : "typeof ip saddr";
     }
 
-    private static void requests(StringBuilder text) {
+    private static void appendIkeSets(StringBuilder text) {
         int size = FloodLimits.MAX_IKE_SENDERS;
-        for (var limit : IkeLimit.values()) {
+        for (var limit : IkeRateLimit.values()) {
             for (int family : List.of(4, 6)) {
                 var key = "type ipv%d_addr . inet_service".formatted(family);
                 text.append(
-                        FLEETING.formatted(
+                        TIMEOUT_SET_FORMAT.formatted(
                                 limit.set(), family, key, size, limit.rate.refillSeconds() + 1));
                 text.append(
-                        FLEETING.formatted(
-                                limit.exceeded(), family, key, size, IkeLimit.HASTY_SECONDS));
+                        TIMEOUT_SET_FORMAT.formatted(
+                                limit.exceededSet(),
+                                family,
+                                key,
+                                size,
+                                IkeRateLimit.THROTTLE_SECONDS));
             }
         }
         text.append(
-                FLEETING.formatted("waiting", "", "typeof meta mark", size, IkeLimit.WAIT_SECONDS));
+                TIMEOUT_SET_FORMAT.formatted(
+                        "waiting", "", "typeof meta mark", size, IkeRateLimit.WAIT_SECONDS));
         text.append(
-                FLEETING.formatted(
-                        "waited", "", "typeof meta mark", size, IkeLimit.REMEMBERED_SECONDS));
+                TIMEOUT_SET_FORMAT.formatted(
+                        "waited", "", "typeof meta mark", size, IkeRateLimit.REMEMBERED_SECONDS));
     }
 
-    private static void senders(String family, String key, StringBuilder text) {
-        ObjIntConsumer<String> ofAll =
+    private static void appendRateLimitSets(String family, String key, StringBuilder text) {
+        ObjIntConsumer<String> declareSet =
                 (name, seconds) ->
                         text.append(
-                                FLEETING.formatted(
+                                TIMEOUT_SET_FORMAT.formatted(
                                         name, family, key, FloodLimits.MAX_SENDERS, seconds));
         // An element may expire once its sender has been idle long enough to have a full burst.
-        ofAll.accept("gossip", FloodLimits.NFT_GOSSIP.refillSeconds() + 1);
-        ofAll.accept("reports", FloodLimits.NFT_REPORTS.refillSeconds() + 1);
-        ofAll.accept("others", FloodLimits.NFT_OTHER.refillSeconds() + 1);
-        for (var limit : StreamLimit.values()) {
-            ofAll.accept(limit.set(), limit.rate.refillSeconds() + 2);
+        declareSet.accept("gossip", FloodLimits.NFT_GOSSIP.refillSeconds() + 1);
+        declareSet.accept("reports", FloodLimits.NFT_REPORTS.refillSeconds() + 1);
+        declareSet.accept("others", FloodLimits.NFT_OTHER.refillSeconds() + 1);
+        for (var limit : TcpRateLimit.values()) {
+            declareSet.accept(limit.set(), limit.rate.refillSeconds() + 2);
         }
-        ofAll.accept(StreamLimit.EXCEEDED, 3_600);
+        declareSet.accept(TcpRateLimit.EXCEEDED_SET, 3_600);
         text.append(
-                FLEETING.formatted(
-                        FloodRules.EXCEEDED, family, key, DeniedPair.COUNTED_MAX, 3_600));
+                TIMEOUT_SET_FORMAT.formatted(
+                        FloodRules.EXCEEDED, family, key, DeniedPair.MAX_COUNTED, 3_600));
     }
 
     /**
-     * Returns a script that updates the filter sets to the planned elements, or an empty string if nothing changes.
-     * <p>Pairs are updated individually. Sets of single prefixes are small and are rewritten completely, as are sets to which another program added address ranges.
+     * Returns a script that updates the filter sets to the planned elements, or an empty string if
+     * nothing changes.
+     *
+     * <p>Pairs are updated individually. Sets of single prefixes are small and are rewritten
+     * completely, as are sets to which another program added address ranges.
      */
-    static String change(NftTable table, Collection<Element> planned) {
+    static String change(NftTable table, Collection<FilterElement> planned) {
         var text = new StringBuilder();
         var before = table.cover();
         var after = IntervalCover.of(planned);
-        var standing = new TreeSet<>(before.standing());
+        var installed = new TreeSet<>(before.installed());
         for (boolean v6 : FAMILIES) {
             for (var set : FilterSet.values()) {
-                var old = of(before.standing(), set, v6);
-                var isReshaped = table.reshaped().contains(set.in(v6));
+                var old = of(before.installed(), set, v6);
+                var isReshaped = table.setsWithRanges().contains(set.nftName(v6));
                 var isSmall = set.sides == 1;
-                if (isReshaped || (isSmall && !old.equals(of(after.standing(), set, v6)))) {
-                    text.append("flush set %s %s\n".formatted(TABLE, set.in(v6)));
-                    standing.removeAll(old);
+                if (isReshaped || (isSmall && !old.equals(of(after.installed(), set, v6)))) {
+                    text.append("flush set %s %s\n".formatted(TABLE, set.nftName(v6)));
+                    installed.removeAll(old);
                 }
             }
         }
-        elements("delete", text, group(minus(standing, after.standing())));
-        elements("add", text, group(minus(after.standing(), standing)));
+        elements("delete", text, group(minus(installed, after.installed())));
+        elements("add", text, group(minus(after.installed(), installed)));
         coveredElements("delete", text, minus(before.covered(), after.covered()));
         coveredElements("add", text, minus(after.covered(), before.covered()));
         return text.toString();
     }
 
-    private static SortedSet<Element> of(SortedSet<Element> elements, FilterSet set, boolean v6) {
+    private static SortedSet<FilterElement> of(
+            SortedSet<FilterElement> elements, FilterSet set, boolean v6) {
         return elements.stream()
                 .filter(each -> each.set() == set && each.isV6() == v6)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static SortedSet<Element> minus(SortedSet<Element> all, SortedSet<Element> those) {
-        var left = new TreeSet<>(all);
-        left.removeAll(those);
-        return left;
+    private static SortedSet<FilterElement> minus(
+            SortedSet<FilterElement> all, SortedSet<FilterElement> excluded) {
+        var remaining = new TreeSet<>(all);
+        remaining.removeAll(excluded);
+        return remaining;
     }
 
-    private static Map<String, List<String>> group(SortedSet<Element> elements) {
+    private static Map<String, List<String>> group(SortedSet<FilterElement> elements) {
         return elements.stream()
                 .collect(
                         Collectors.groupingBy(
-                                each -> each.set().in(each.isV6()),
+                                each -> each.set().nftName(each.isV6()),
                                 TreeMap::new,
                                 Collectors.mapping(
-                                        each -> each.box().toString(), Collectors.toList())));
+                                        each -> each.tuple().toString(), Collectors.toList())));
     }
 
-    private static Map<String, List<String>> counted(Map<DeniedPair, NftCounter> strangers) {
+    private static Map<String, List<String>> deniedElements(
+            Map<DeniedPair, NftCounter> deniedPairs) {
         var elements = new TreeMap<String, List<String>>();
-        strangers.forEach((ends, count) ->
-                elements.computeIfAbsent(DeniedPair.set(ends.from().isV6()), _ -> new ArrayList<>())
+        deniedPairs.forEach((pair, count) ->
+                elements.computeIfAbsent(DeniedPair.set(pair.from().isV6()), _ -> new ArrayList<>())
                         .add(
                                 "%s . %s counter packets %d bytes %d"
                                         .formatted(
-                                                ends.from().base(),
-                                                ends.to().base(),
+                                                pair.from().base(),
+                                                pair.to().base(),
                                                 count.packets(),
                                                 count.bytes())));
         return elements;
     }
 
     private static void coveredElements(
-            String verb, StringBuilder text, SortedSet<Element> elements) {
+            String verb, StringBuilder text, SortedSet<FilterElement> elements) {
         var byName =
                 elements.stream()
                         .collect(
                                 Collectors.groupingBy(
-                                        each -> covered(each.isV6()),
+                                        each -> coveredSet(each.isV6()),
                                         TreeMap::new,
                                         Collectors.mapping(
                                                 NftScript::coveredElement, Collectors.toList())));
         elements(verb, text, byName);
     }
 
-    private static String coveredElement(Element element) {
-        var sides = element.box().sides();
+    private static String coveredElement(FilterElement element) {
+        var sides = element.tuple().sides();
         var parts = new ArrayList<String>(List.of("" + element.set().code));
         for (var side : List.of(sides.getFirst(), sides.getLast())) {
             parts.add(side.base().toString());
@@ -246,10 +258,10 @@ final class NftScript {
             String verb, StringBuilder text, Map<String, List<String>> elements) {
         elements.forEach((name, all) -> {
             for (int from = 0; from < all.size(); from += ELEMENTS_PER_LINE) {
-                var some = all.subList(from, Math.min(from + ELEMENTS_PER_LINE, all.size()));
+                var chunk = all.subList(from, Math.min(from + ELEMENTS_PER_LINE, all.size()));
                 text.append(
                         "%s element %s %s { %s }\n"
-                                .formatted(verb, TABLE, name, String.join(", ", some)));
+                                .formatted(verb, TABLE, name, String.join(", ", chunk)));
             }
         });
     }

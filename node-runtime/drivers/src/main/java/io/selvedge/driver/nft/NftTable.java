@@ -17,19 +17,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The packet filter table, parsed from the output of {@code nft -j list table}.
+ *
  * @param sets the names of the existing sets
- * @param reshaped the names of sets to which another program added ranges that are not prefixes
- * @param deniedPairs the drop counters per denied prefix pair; present only if the listing includes counters
+ * @param setsWithRanges the names of sets to which another program added ranges that are not
+ *     prefixes
+ * @param deniedPairs the drop counters per denied prefix pair; present only if the listing includes
+ *     counters
  * @param hasChains whether the table has any chains, and thus filters packets
  * @param fingerprint a digest of the table without its elements, handles and counter values
  */
 record NftTable(
         IntervalCover cover,
         SortedSet<String> sets,
-        SortedSet<String> reshaped,
+        SortedSet<String> setsWithRanges,
         boolean hasChains,
         Map<String, NftCounter> counters,
-        Map<DeniedPair, NftCounter> strangers,
+        Map<DeniedPair, NftCounter> deniedPairs,
         String fingerprint) {
 
     static NftTable parse(String json) throws IOException {
@@ -45,47 +48,48 @@ record NftTable(
     }
 
     /**
-     * Returns whether all managed sets exist, so that elements can be added and deleted incrementally.
+     * Returns whether all managed sets exist, so that elements can be added and deleted
+     * incrementally.
      */
     boolean isComplete() {
         return sets.containsAll(NftScript.SETS);
     }
 
     private static final class Reader {
-        private final SortedSet<Element> standing = new TreeSet<>();
-        private final SortedSet<Element> covered = new TreeSet<>();
+        private final SortedSet<FilterElement> installed = new TreeSet<>();
+        private final SortedSet<FilterElement> covered = new TreeSet<>();
         private final SortedSet<String> sets = new TreeSet<>();
-        private final SortedSet<String> reshaped = new TreeSet<>();
+        private final SortedSet<String> setsWithRanges = new TreeSet<>();
         private final Map<String, NftCounter> counters = new TreeMap<>();
-        private final Map<DeniedPair, NftCounter> strangers = new HashMap<>();
-        private final List<Object> shape = new ArrayList<>();
+        private final Map<DeniedPair, NftCounter> deniedPairs = new HashMap<>();
+        private final List<Object> structure = new ArrayList<>();
         private boolean hasChains;
 
         void read(String kind, Object body) {
             if (kind.equals("metainfo") || !(body instanceof Map<?, ?> fields)) {
                 return;
             }
-            var kept = new LinkedHashMap<String, Object>();
-            kept.put("kind", kind);
-            fields.forEach((name, value) -> kept.put((String) name, value));
-            kept.remove("handle");
+            var retained = new LinkedHashMap<String, Object>();
+            retained.put("kind", kind);
+            fields.forEach((name, value) -> retained.put((String) name, value));
+            retained.remove("handle");
             var name = String.valueOf(fields.get("name"));
             switch (kind) {
                 case "set" -> {
                     sets.add(name);
-                    elements(name, kept.remove("elem"));
-                    kept.remove("count"); // newer nft(8) versions list the number of elements
+                    elements(name, retained.remove("elem"));
+                    retained.remove("count"); // newer nft(8) versions list the number of elements
                 }
                 case "counter" ->
                         counters.put(
                                 name,
                                 new NftCounter(
-                                        number(kept.remove("packets")),
-                                        number(kept.remove("bytes"))));
+                                        number(retained.remove("packets")),
+                                        number(retained.remove("bytes"))));
                 case "chain" -> hasChains = true;
                 default -> {}
             }
-            shape.add(kept);
+            structure.add(retained);
         }
 
         private void elements(String name, @Nullable Object list) {
@@ -93,40 +97,43 @@ record NftTable(
                 return;
             }
             for (Object element : elements) {
-                if (name.equals(NftScript.covered(false)) || name.equals(NftScript.covered(true))) {
+                if (name.equals(NftScript.coveredSet(false))
+                        || name.equals(NftScript.coveredSet(true))) {
                     covered.add(NftElements.covered(element));
                 } else if (name.equals(DeniedPair.set(false))
                         || name.equals(DeniedPair.set(true))) {
                     count(element);
                 } else {
-                    NftScript.setOf(name).ifPresent(set -> stands(name, set, element));
+                    NftScript.setOf(name).ifPresent(set -> addInstalled(name, set, element));
                 }
             }
         }
 
         private void count(Object element) {
             if (element instanceof Map<?, ?> map
-                    && map.get("elem") instanceof Map<?, ?> dressed
-                    && dressed.get("counter") instanceof Map<?, ?> counter) {
+                    && map.get("elem") instanceof Map<?, ?> wrapper
+                    && wrapper.get("counter") instanceof Map<?, ?> counter) {
                 var count =
                         new NftCounter(
                                 number(counter.get("packets")), number(counter.get("bytes")));
-                NftElements.boxes(element).forEach(box -> strangers.put(DeniedPair.of(box), count));
+                NftElements.tuples(element)
+                        .forEach(tuple -> deniedPairs.put(DeniedPair.of(tuple), count));
             }
         }
 
-        private void stands(String name, FilterSet set, Object element) {
-            var boxes = NftElements.boxes(element);
-            boxes.forEach(box -> standing.add(new Element(set, box)));
-            if (boxes.size() > 1) {
-                reshaped.add(name);
+        private void addInstalled(String name, FilterSet set, Object element) {
+            var tuples = NftElements.tuples(element);
+            tuples.forEach(tuple -> installed.add(new FilterElement(set, tuple)));
+            if (tuples.size() > 1) {
+                setsWithRanges.add(name);
             }
         }
 
         NftTable table() throws IOException {
-            var fingerprint = Digests.sha256Hex(JSON.std.asString(shape));
-            var cover = new IntervalCover(standing, covered);
-            return new NftTable(cover, sets, reshaped, hasChains, counters, strangers, fingerprint);
+            var fingerprint = Digests.sha256Hex(JSON.std.asString(structure));
+            var cover = new IntervalCover(installed, covered);
+            return new NftTable(
+                    cover, sets, setsWithRanges, hasChains, counters, deniedPairs, fingerprint);
         }
 
         private static long number(@Nullable Object value) {

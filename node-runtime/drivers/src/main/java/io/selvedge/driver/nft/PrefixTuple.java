@@ -10,17 +10,19 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The prefixes of one filter set element: either a single prefix, or a source and a destination prefix of the same address family.
+ * The prefixes of one filter set element: either a single prefix, or a source and a destination
+ * prefix of the same address family.
  */
 record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
     private static final Comparator<PrefixTuple> ORDER =
-            Comparator.comparing((PrefixTuple box) -> box.sides.getFirst())
-                    .thenComparing(box -> box.sides.getLast());
+            Comparator.comparing((PrefixTuple tuple) -> tuple.sides.getFirst())
+                    .thenComparing(tuple -> tuple.sides.getLast());
 
     PrefixTuple {
         sides = List.copyOf(sides);
         if (sides.stream().map(Cidr::isV6).distinct().count() != 1) {
-            throw new IllegalArgumentException("all prefixes must have the same address family: " + sides);
+            throw new IllegalArgumentException(
+                    "all prefixes must have the same address family: " + sides);
         }
     }
 
@@ -54,7 +56,8 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
     }
 
     /**
-     * Returns the sum of the prefix lengths. A smaller sum means that the tuple matches more packets.
+     * Returns the sum of the prefix lengths. A smaller sum means that the tuple matches more
+     * packets.
      */
     int length() {
         return sides.stream().mapToInt(Cidr::length).sum();
@@ -67,7 +70,7 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
         if (!overlaps(other)) {
             return List.of(this);
         }
-        var left = new ArrayList<PrefixTuple>();
+        var remainder = new ArrayList<PrefixTuple>();
         var rest = new ArrayList<>(sides);
         for (int i = 0; i < sides.size(); i++) {
             while (rest.get(i).length() < other.sides.get(i).length()) {
@@ -77,17 +80,15 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
                     } else {
                         var piece = new ArrayList<>(rest);
                         piece.set(i, half);
-                        left.add(new PrefixTuple(piece));
+                        remainder.add(new PrefixTuple(piece));
                     }
                 }
             }
         }
-        return left;
+        return remainder;
     }
 
-    /**
-     * Returns the prefix of the given shorter length that contains the given prefix.
-     */
+    /** Returns the prefix of the given shorter length that contains the given prefix. */
     static Cidr widened(Cidr cidr, int length) {
         byte[] bytes = cidr.base().bytes().toArray();
         for (int bit = length; bit < cidr.length(); bit++) {
@@ -108,9 +109,7 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
         return ORDER.compare(this, other);
     }
 
-    /**
-     * Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}.
-     */
+    /** Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}. */
     @Override
     public String toString() {
         return sides.stream().map(Cidr::toString).collect(Collectors.joining(" . "));

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.IkeWorker;
@@ -24,92 +24,102 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rate-limits the encrypted tunnel traffic of a node that exceeds its {@link SenderLimit}, because the packet filter drops a flood only after it has been decrypted.
- * <p>The limit also affects the node's pods, and is lifted after one minute without flooding. Packets are matched by SPI (RFC 4303), so other nodes that share the same NAT are not affected. The methods block. Not thread-safe.
+ * Rate-limits the encrypted tunnel traffic of a node that exceeds its {@link SenderLimit}, because
+ * the packet filter drops a flood only after it has been decrypted.
+ *
+ * <p>The limit also affects the node's pods, and is lifted after one minute without flooding.
+ * Packets are matched by SPI (RFC 4303), so other nodes that share the same NAT are not affected.
+ * The methods block. Not thread-safe.
  */
 public final class TunnelPolicer {
     public static final String TABLE = "inet selvedge-brake";
 
     /**
-     * The rate of dropped UDP datagrams or of echo requests above which a throttled node is considered to be still flooding. The packet filter cannot detect this, because it sees too few packets of a throttled tunnel.
+     * The rate of dropped UDP datagrams or of echo requests above which a throttled node is
+     * considered to be still flooding. The packet filter cannot detect this, because it sees too
+     * few packets of a throttled tunnel.
      */
     private static final int STILL_FLOODING_PER_SECOND = 40;
 
-    static final long LOOK_MILLIS = 900;
+    static final long CHECK_INTERVAL_MILLIS = 900;
 
-    /**
-     * The interval between checks of whether throttled nodes are still flooding.
-     */
-    private static final long ASK_MILLIS = 10_000;
+    /** The interval between checks of whether throttled nodes are still flooding. */
+    private static final long RECHECK_INTERVAL_MILLIS = 10_000;
 
-    static final long CALM_MILLIS = 60_000;
+    static final long COOLDOWN_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(TunnelPolicer.class);
-    private static final Pattern DROPPED =
+    private static final Pattern SENDER_COUNTER =
             Pattern.compile("([0-9a-f]+[.:][0-9a-f.:]+) [^,{}]*?counter packets (\\d+)");
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
-    private final Set<IpAddress> told = new HashSet<>();
+    private final Set<IpAddress> reportedFlooders = new HashSet<>();
     private Map<IpAddress, Long> received = Map.of();
     private final Map<IpAddress, Long> dropped = new HashMap<>();
-    private Map<IpAddress, Long> braked = Map.of();
-    private long due = Long.MIN_VALUE;
-    private long askDue = Long.MIN_VALUE;
-    private boolean begun;
+    private Map<IpAddress, Long> throttledCounts = Map.of();
+    private long nextCheckAt = Long.MIN_VALUE;
+    private long nextRecheckAt = Long.MIN_VALUE;
+    private boolean hasBaseline;
 
     /**
-     * The installed throttling rules. Initially null, because a previous process may have left rules behind.
+     * The installed throttling rules. Initially null, because a previous process may have left
+     * rules behind.
      */
     private @Nullable String rules;
 
-    public TunnelPolicer(Commands commands) {
+    public TunnelPolicer(CommandRunner commands) {
         this.commands = commands;
     }
 
     /**
-     * Detects flooding nodes and updates the throttling rules. After the first call, the kernel is queried only while a tunnel exceeds the per-sender rate or is throttled.
+     * Detects flooding nodes and updates the throttling rules. After the first call, the kernel is
+     * queried only while a tunnel exceeds the per-sender rate or is throttled.
+     *
      * @param tunnels supplies the CHILD_SAs, keyed by the fabric address of the peer
      * @param millis the current time from a monotonic clock, in milliseconds
      */
-    public void look(Supplier<Map<IpAddress, List<IkeSa.Child>>> tunnels, long millis) {
-        if (millis < due) {
+    public void check(Supplier<Map<IpAddress, List<IkeSa.Child>>> tunnels, long millis) {
+        if (millis < nextCheckAt) {
             return;
         }
-        due = millis + LOOK_MILLIS;
+        nextCheckAt = millis + CHECK_INTERVAL_MILLIS;
         try {
-            var standing = tunnels.get();
-            told.addAll(flooders(busy(standing)));
-            for (var flooder : told) {
+            var current = tunnels.get();
+            reportedFlooders.addAll(flooders(busy(current)));
+            for (var flooder : reportedFlooders) {
                 if (floodedAt.put(flooder, millis) == null) {
                     LOG.warn(
-                            "node {} is flooding this node, so its tunnel is" + " rate-limited until the flood stops; check what runs" + " on that node, or remove it with 'selvedge revoke'",
+                            "node {} is flooding this node, so its tunnel is"
+                                    + " rate-limited until the flood stops; check what runs"
+                                    + " on that node, or remove it with 'selvedge revoke'",
                             flooder);
                 }
             }
-            told.clear();
-            if (millis >= askDue && !floodedAt.isEmpty()) {
-                askDue = millis + ASK_MILLIS;
+            reportedFlooders.clear();
+            if (millis >= nextRecheckAt && !floodedAt.isEmpty()) {
+                nextRecheckAt = millis + RECHECK_INTERVAL_MILLIS;
                 stillFlooding().forEach(flooder -> floodedAt.replace(flooder, millis));
             }
-            floodedAt.values().removeIf(then -> millis - then > CALM_MILLIS);
-            keep(rules(standing));
+            floodedAt.values().removeIf(lastFloodAt -> millis - lastFloodAt > COOLDOWN_MILLIS);
+            installRules(rules(current));
         } catch (IOException failed) {
-            LOG.warn("failed to update the rate limits for flooding tunnels: {}", failed.getMessage());
+            LOG.warn(
+                    "failed to update the rate limits for flooding tunnels: {}",
+                    failed.getMessage());
         }
     }
 
     /**
-     * Marks a node for throttling at the next check. Used for a node that floods at a rate below the packet filter's limit.
+     * Marks a node for throttling at the next check. Used for a node that floods at a rate below
+     * the packet filter's limit.
      */
-    public void slow(IpAddress flooder) {
-        told.add(flooder);
+    public void throttle(IpAddress flooder) {
+        reportedFlooders.add(flooder);
     }
 
-    /**
-     * Returns the fabric addresses of the nodes whose tunnels are throttled.
-     */
-    public Set<IpAddress> slowed() {
+    /** Returns the fabric addresses of the nodes whose tunnels are throttled. */
+    public Set<IpAddress> throttledNodes() {
         return Set.copyOf(floodedAt.keySet());
     }
 
@@ -118,18 +128,21 @@ public final class TunnelPolicer {
         received = new HashMap<>();
         tunnels.forEach((peer, children) ->
                 received.put(peer, children.stream().mapToLong(IkeSa.Child::packetsIn).sum()));
-        return grown(before, received, FloodLimits.NFT_GOSSIP.tokens() * LOOK_MILLIS / 1_000);
+        return increasedBy(
+                before, received, FloodLimits.NFT_GOSSIP.tokens() * CHECK_INTERVAL_MILLIS / 1_000);
     }
 
     /**
-     * Returns the busy nodes whose drop counters have changed since the last query. The packet filter never drops packets from a well-behaved node.
+     * Returns the busy nodes whose drop counters have changed since the last query. The packet
+     * filter never drops packets from a well-behaved node.
      */
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
-        if (!begun) { // Record a baseline, because the sets retain counts for an hour, including
-                      // floods that a previous process handled.
+        if (!hasBaseline) { // Record a baseline, because the sets retain counts for an hour,
+            // including
+            // floods that a previous process handled.
             dropped.putAll(exceeded(false));
             dropped.putAll(exceeded(true));
-            begun = true;
+            hasBaseline = true;
         }
         if (busy.isEmpty()) {
             return List.of();
@@ -148,21 +161,27 @@ public final class TunnelPolicer {
     }
 
     private Map<IpAddress, Long> exceeded(boolean v6) throws IOException {
-        return counted("set inet selvedge " + FloodRules.EXCEEDED + (v6 ? 6 : 4));
+        return readCounters("set inet selvedge " + FloodRules.EXCEEDED + (v6 ? 6 : 4));
     }
 
     private List<IpAddress> stillFlooding() throws IOException {
-        var before = braked;
-        braked = rules == null || rules.isEmpty() ? Map.of() : counted("table " + TABLE);
-        return grown(before, braked, STILL_FLOODING_PER_SECOND * ASK_MILLIS / 1_000);
+        var before = throttledCounts;
+        throttledCounts =
+                rules == null || rules.isEmpty() ? Map.of() : readCounters("table " + TABLE);
+        return increasedBy(
+                before,
+                throttledCounts,
+                STILL_FLOODING_PER_SECOND * RECHECK_INTERVAL_MILLIS / 1_000);
     }
 
     /**
-     * Returns the packet counts per sender in an nftables set or table, or an empty map if another program has deleted that object.
+     * Returns the packet counts per sender in an nftables set or table, or an empty map if another
+     * program has deleted that object.
      */
-    private Map<IpAddress, Long> counted(String object) throws IOException {
+    private Map<IpAddress, Long> readCounters(String object) throws IOException {
         var counts = new HashMap<IpAddress, Long>();
-        DROPPED.matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())
+        SENDER_COUNTER
+                .matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())
                 .results()
                 .forEach(each ->
                         counts.merge(
@@ -172,12 +191,12 @@ public final class TunnelPolicer {
         return counts;
     }
 
-    private static List<IpAddress> grown(
-            Map<IpAddress, Long> before, Map<IpAddress, Long> now, long beyond) {
+    private static List<IpAddress> increasedBy(
+            Map<IpAddress, Long> before, Map<IpAddress, Long> now, long threshold) {
         return now.entrySet().stream()
                 .filter(each ->
                         each.getValue() - before.getOrDefault(each.getKey(), each.getValue())
-                                > beyond)
+                                > threshold)
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -210,20 +229,21 @@ public final class TunnelPolicer {
                 .formatted(packets, rate.tokens(), rate.burst());
     }
 
-    private void keep(String wanted) throws IOException {
-        if (!wanted.equals(rules)) {
+    private void installRules(String desired) throws IOException {
+        if (!desired.equals(rules)) {
             var table =
-                    wanted.isEmpty()
+                    desired.isEmpty()
                             ? ""
                             : "table %s { chain input { type filter hook input priority filter + 1;\n%s}\n}\n"
-                                    .formatted(TABLE, wanted);
+                                    .formatted(TABLE, desired);
             commands.run(
                     "add table %1$s\ndelete table %1$s\n%2$s".formatted(TABLE, table),
                     "nft",
                     "-f",
                     "-");
-            rules = wanted;
-            braked = floodedAt.keySet().stream().collect(Collectors.toMap(each -> each, _ -> 0L));
+            rules = desired;
+            throttledCounts =
+                    floodedAt.keySet().stream().collect(Collectors.toMap(each -> each, _ -> 0L));
         }
     }
 }

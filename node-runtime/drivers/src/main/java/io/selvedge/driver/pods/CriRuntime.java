@@ -17,35 +17,35 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lists pods from a container runtime through the Container Runtime Interface (CRI, {@code runtime.v1}). Not thread-safe.
+ * Lists pods from a container runtime through the Container Runtime Interface (CRI, {@code
+ * runtime.v1}). Not thread-safe.
  */
 final class CriRuntime {
     private static final String SERVICE = "/runtime.v1.RuntimeService/";
 
-    /**
-     * An encoded ListContainers request that selects only running containers.
-     */
-    private static final byte[] RUNNING = {0x0a, 4, 0x12, 2, 0x08, 1};
+    /** An encoded ListContainers request that selects only running containers. */
+    private static final byte[] RUNNING_CONTAINERS_REQUEST = {0x0a, 4, 0x12, 2, 0x08, 1};
 
-    private final Grpc grpc;
+    private final UnixGrpcClient grpc;
 
-    /**
-     * A cache of addresses by sandbox ID. The addresses of a sandbox never change.
-     */
+    /** A cache of addresses by sandbox ID. The addresses of a sandbox never change. */
     private final Map<String, List<IpAddress>> addresses = new HashMap<>();
 
     CriRuntime(Path socket) {
-        this.grpc = new Grpc(socket);
+        this.grpc = new UnixGrpcClient(socket);
     }
 
     Path socket() {
         return grpc.socket();
     }
 
-    Sandboxes read() throws IOException {
+    PodSandboxes read() throws IOException {
         var sandboxes = grpc.call(SERVICE + "ListPodSandbox", new byte[0]).messages(1);
-        var working =
-                grpc.call(SERVICE + "ListContainers", RUNNING).messages(1).stream()
+        var withRunningContainers =
+                grpc
+                        .call(SERVICE + "ListContainers", RUNNING_CONTAINERS_REQUEST)
+                        .messages(1)
+                        .stream()
                         .map(container -> container.text(2))
                         .collect(Collectors.toSet());
         var known = new HashSet<String>();
@@ -60,14 +60,14 @@ final class CriRuntime {
                                 metadata.text(3),
                                 metadata.text(1),
                                 addresses(id),
-                                sandbox.texts(5),
-                                working.contains(id)
+                                sandbox.stringMap(5),
+                                withRunningContainers.contains(id)
                                         ? RunningPod.Readiness.UNKNOWN
                                         : RunningPod.Readiness.UNREADY));
             }
         }
         addresses.keySet().retainAll(known);
-        return new Sandboxes(known, running);
+        return new PodSandboxes(known, running);
     }
 
     private List<IpAddress> addresses(String id) throws IOException {
@@ -83,10 +83,10 @@ final class CriRuntime {
                             .message(5);
             known =
                     Stream.concat(Stream.of(network), network.messages(2).stream())
-                            .flatMap(ip -> Sandboxes.address(ip.text(1)))
+                            .flatMap(ip -> PodSandboxes.address(ip.text(1)))
                             .toList();
             if (!known.isEmpty()) { // Do not cache an empty result, because the sandbox may still
-                                    // be getting its addresses.
+                // be getting its addresses.
                 addresses.put(id, known);
             }
         }

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A protobuf message that is read by field number, without generated classes. Only a few of a pod's hundreds of fields are needed.
+ * A protobuf message that is read by field number, without generated classes. Only a few of a pod's
+ * hundreds of fields are needed.
  */
 final class ProtoFields {
     private final Map<Integer, List<byte[]>> parts = new HashMap<>();
@@ -45,9 +46,7 @@ final class ProtoFields {
         return messages;
     }
 
-    /**
-     * Returns the nested message in a field, or an empty message if the field is absent.
-     */
+    /** Returns the nested message in a field, or an empty message if the field is absent. */
     ProtoFields message(int field) throws IOException {
         return has(field) ? messages(field).getLast() : new ProtoFields();
     }
@@ -65,9 +64,9 @@ final class ProtoFields {
         return numbers.getOrDefault(field, 0L);
     }
 
-    Map<String, String> texts(int field) throws IOException {
-        var texts = new HashMap<String, String>();
-        messages(field).forEach(entry -> texts.put(entry.text(1), entry.text(2)));
-        return texts;
+    Map<String, String> stringMap(int field) throws IOException {
+        var stringMap = new HashMap<String, String>();
+        messages(field).forEach(entry -> stringMap.put(entry.text(1), entry.text(2)));
+        return stringMap;
     }
 }

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * The driver contract for CNI drivers. The two plans are an edge node's conflist before and after its pod CIDR changes.
+ * The driver contract for CNI drivers. The two plans are an edge node's conflist before and after
+ * its pod CIDR changes.
  */
 public abstract class CniContract extends DriverContract<Conflist> {
     public static Conflist conflist(int mtu, String... cidrs) {
@@ -18,12 +19,12 @@ public abstract class CniContract extends DriverContract<Conflist> {
     }
 
     @Override
-    protected List<Conflist> first() {
+    protected List<Conflist> firstPlan() {
         return List.of(conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64"));
     }
 
     @Override
-    protected List<Conflist> second() {
+    protected List<Conflist> secondPlan() {
         return List.of(conflist(1360, "10.244.7.0/24"));
     }
 }

@@ -22,17 +22,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the CNI driver contract against real files.
- */
+/** Runs the CNI driver contract against real files. */
 class CniDriverTest extends CniContract {
     private static final Path IPAM = Path.of("/run/selvedge/ipam");
 
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Override
-    protected Driver<Conflist> opened() {
-        return new CniDriver(folder.resolve("net.d"), IPAM, null);
+    protected Driver<Conflist> openDriver() {
+        return new CniDriver(directory.resolve("net.d"), IPAM, null);
     }
 
     @Override
@@ -41,98 +39,98 @@ class CniDriverTest extends CniContract {
     }
 
     @Test
-    void itIsWrittenAsTheSpecificationSpellsIt() throws IOException {
+    void rendersConflistInCniSpecFormat() throws IOException {
         Golden.assertEquals(
                 "cni/10-selvedge.conflist",
-                ConflistJson.render(first().getFirst(), new StickyIpam(null, IPAM)));
+                ConflistJson.render(firstPlan().getFirst(), new StickyIpam(null, IPAM)));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}", "[1]", "{\"plugins\":[]}", "no JSON", "{\"plugins\":[{}]}"})
-    void aBrokenFileOfOurNameIsReplaced(String text) throws IOException {
-        reconcile(first());
+    void replacesCorruptManagedConflist(String text) throws IOException {
+        reconcile(firstPlan());
         Files.writeString(file(), text);
-        reconcile(first());
-        assertStanding(first());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
         Files.writeString(file(), text);
         reconcile(List.of());
         assertThat(file()).doesNotExist();
     }
 
     @Test
-    void aConfigurationThatTheRuntimeTakesInsteadIsNamed() throws IOException {
-        var driver = opened();
-        assertThat(driver.hindrance()).isNull();
-        reconcile(first());
-        assertThat(driver.hindrance()).isNull();
+    void reportsForeignConflistThatTakesPrecedence() throws IOException {
+        var driver = openDriver();
+        assertThat(driver.findConflict()).isNull();
+        reconcile(firstPlan());
+        assertThat(driver.findConflict()).isNull();
         Files.writeString(file().resolveSibling("99-loopback.conf"), "{}");
         Files.writeString(file().resolveSibling(".00.conflist.tmp"), "{}");
-        assertThat(driver.hindrance()).isNull();
+        assertThat(driver.findConflict()).isNull();
         Files.writeString(file().resolveSibling("05-flannel.conflist"), "{}");
-        assertThat(driver.hindrance()).contains("05-flannel.conflist", "remove it");
+        assertThat(driver.findConflict()).contains("05-flannel.conflist", "remove it");
     }
 
     @Test
-    void podsOfAFormerRangeAreNamed() throws IOException {
-        var conflist = first().getFirst();
-        var driver = new CniDriver(folder.resolve("net.d"), folder, null);
-        var wanted = new TreeMap<String, Planned<Conflist>>();
-        wanted.put(conflist.key(), new Planned<>(conflist, new Reason("test", List.of())));
-        driver.apply(Diff.between(driver.observe(), wanted));
-        var leases = Files.createDirectories(folder.resolve(conflist.name()));
+    void reportsPodsWithAddressesOutsidePodCidr() throws IOException {
+        var conflist = firstPlan().getFirst();
+        var driver = new CniDriver(directory.resolve("net.d"), directory, null);
+        var plan = new TreeMap<String, Planned<Conflist>>();
+        plan.put(conflist.key(), new Planned<>(conflist, new Reason("test", List.of())));
+        driver.apply(Diff.between(driver.observe(), plan));
+        var leases = Files.createDirectories(directory.resolve(conflist.name()));
         Files.writeString(leases.resolve("lock"), "");
         Files.writeString(leases.resolve("last_reserved_ip.0"), "10.9.9.9");
         var granted = conflist.podCidrs().getFirst().gateway();
         Files.writeString(leases.resolve(granted.toString()), "abc\r\neth0");
-        assertThat(driver.hindrance()).isNull();
+        assertThat(driver.findConflict()).isNull();
 
         Files.writeString(leases.resolve("10.9.9.7"), "def\r\neth0");
         Files.writeString(leases.resolve("fd99::7"), "def\r\neth0");
-        assertThat(driver.hindrance()).contains("2 pods", "10.9.9.7, fd99:", "restart them");
+        assertThat(driver.findConflict()).contains("2 pods", "10.9.9.7, fd99:", "restart them");
     }
 
     @Test
-    void podsAreNamedWhoseNodeHasNoIpv4AnyMore() throws IOException {
+    void reportsIpv4PodsWhenNodeBecomesIpv6Only() throws IOException {
         var conflist = conflist(1400, "fd44:0:0:1::/64");
-        var driver = new CniDriver(folder.resolve("net.d"), folder, null);
+        var driver = new CniDriver(directory.resolve("net.d"), directory, null);
         driver.apply(
                 new Diff<>(
                         new TreeSet<>(),
                         List.of(new Planned<>(conflist, new Reason("test", List.of())))));
         Files.writeString(
-                Files.createDirectories(folder.resolve(conflist.name())).resolve("10.244.1.2"),
+                Files.createDirectories(directory.resolve(conflist.name())).resolve("10.244.1.2"),
                 "abc\r\neth0");
 
-        assertThat(driver.hindrance()).contains("10.244.1.2");
+        assertThat(driver.findConflict()).contains("10.244.1.2");
     }
 
     @Test
-    void aSmallChangeBySomebodyIsUndone() throws IOException {
-        reconcile(first());
+    void revertsExternalEditOfConflist() throws IOException {
+        reconcile(firstPlan());
         Files.writeString(file(), Files.readString(file()).replace("false", "true"));
-        reconcile(first());
+        reconcile(firstPlan());
         assertThat(Files.readString(file())).contains("\"ipMasq\" : false");
     }
 
     @Test
-    void anEqualFileIsUntouchedAndForeignFilesStay() throws IOException {
-        reconcile(first());
+    void doesNotTouchUnchangedOrForeignFiles() throws IOException {
+        reconcile(firstPlan());
         var foreign = Files.writeString(file().resolveSibling("20-other.conflist"), "other");
         var written = Files.getLastModifiedTime(file());
         var inode = Files.getAttribute(file(), "unix:ino");
 
-        opened().apply(new Diff<>(new TreeSet<>(), List.copyOf(desired(first()).values())));
-        reconcile(first());
+        openDriver().apply(new Diff<>(new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
+        reconcile(firstPlan());
 
         assertThat(Files.getLastModifiedTime(file())).isEqualTo(written);
         assertThat(Files.getAttribute(file(), "unix:ino")).isEqualTo(inode);
         reconcile(List.of());
-        try (Stream<Path> files = Files.list(folder.resolve("net.d"))) {
+        try (Stream<Path> files = Files.list(directory.resolve("net.d"))) {
             assertThat(files).containsExactly(foreign);
         }
     }
 
     private Path file() {
-        return folder.resolve("net.d").resolve("10-selvedge.conflist");
+        return directory.resolve("net.d").resolve("10-selvedge.conflist");
     }
 }

@@ -10,7 +10,7 @@ class MemoryCniTest extends CniContract {
     private final MemoryDriver<Conflist> memory = new MemoryDriver<>("cni");
 
     @Override
-    protected Driver<Conflist> opened() {
+    protected Driver<Conflist> openDriver() {
         return memory;
     }
 

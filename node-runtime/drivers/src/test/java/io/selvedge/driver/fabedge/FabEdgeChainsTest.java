@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that only FabEdge's chains are removed from, and restored to, a host's iptables rules.
- */
+/** Tests that only FabEdge's chains are removed from, and restored to, a host's iptables rules. */
 class FabEdgeChainsTest {
     private static final String SAVED =
             """
@@ -26,8 +24,8 @@ class FabEdgeChainsTest {
             """;
 
     @Test
-    void othersAreNotTouched() {
-        var chains = FabEdgeChains.in(SAVED);
+    void removesAndRestoresOnlyFabEdgeChains() {
+        var chains = FabEdgeChains.parse(SAVED);
         assertThat(chains.removal())
                 .isEqualTo(
                         "*filter\n-D FORWARD -j FABEDGE-FORWARD\n-F FABEDGE-FORWARD\n-X FABEDGE-FORWARD\nCOMMIT\n");
@@ -37,8 +35,8 @@ class FabEdgeChainsTest {
     }
 
     @Test
-    void whatLetsPodsPassAHostThatDropsStays() {
-        assertThat(FabEdgeChains.in(SAVED.replace(":FORWARD ACCEPT", ":FORWARD DROP")).removal())
+    void keepsForwardChainWhenForwardPolicyIsDrop() {
+        assertThat(FabEdgeChains.parse(SAVED.replace(":FORWARD ACCEPT", ":FORWARD DROP")).removal())
                 .isEmpty();
     }
 }

@@ -11,7 +11,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The driver contract for IP drivers. The two plans describe a dual-stack edge node before and after its pod CIDR changes.
+ * The driver contract for IP drivers. The two plans describe a dual-stack edge node before and
+ * after its pod CIDR changes.
  */
 abstract class IpContract extends DriverContract<IpResource> {
     static final String SETTING = "net.ipv4.conf.all.send_redirects";
@@ -22,7 +23,7 @@ abstract class IpContract extends DriverContract<IpResource> {
             new TreeSet<>(List.of(Cidr.parse("10.244.7.0/24"), Cidr.parse("10.244.8.0/24")));
 
     @Override
-    protected List<IpResource> first() {
+    protected List<IpResource> firstPlan() {
         return List.of(
                 new IpResource.Device("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
@@ -30,8 +31,8 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
                 new IpResource.Unreachable(Cidr.parse("10.244.0.0/16")),
                 new IpResource.Unreachable(Cidr.parse("100.71.0.9/32")),
-                edge("10.244.5.0/24", "10.244.0.0", "100.71.0.11"),
-                edge("fd44:0:0:5::/64", "fd46::1", "fd71::11"),
+                edgeRoute("10.244.5.0/24", "10.244.0.0", "100.71.0.11"),
+                edgeRoute("fd44:0:0:5::/64", "fd46::1", "fd71::11"),
                 new IpResource.EdgeRoute(Cidr.parse("10.244.6.0/24"), null),
                 new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:6::/64"), null),
                 new IpResource.Unreachable(Cidr.parse("fd44::/48")),
@@ -43,28 +44,28 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.RuleToMain(Cidr.parse("10.244.1.0/24"), 100),
                 new IpResource.RuleToMain(Cidr.parse("10.9.9.9/32"), 100),
                 new IpResource.RuleToMain(Cidr.parse("fd44:0:0:1::/64"), 100),
-                new IpResource.NearRule(Cidr.parse("10.244.77.0/24"), "lo", 101),
-                new IpResource.NearRule(Cidr.parse("fd44:0:0:77::/64"), "cni0", 102),
+                new IpResource.UnderlayRule(Cidr.parse("10.244.77.0/24"), "lo", 101),
+                new IpResource.UnderlayRule(Cidr.parse("fd44:0:0:77::/64"), "cni0", 102),
                 new IpResource.RuleToTable(false, 219, 210),
                 new IpResource.RuleToTable(true, 219, 210),
                 new IpResource.ProbeRule(IpAddress.parse("100.71.0.11"), 221, 90),
-                new IpResource.ProbeStop(IpAddress.parse("100.71.0.11"), 91),
+                new IpResource.ProbeRejectRule(IpAddress.parse("100.71.0.11"), 91),
                 new IpResource.ProbeRule(IpAddress.parse("fd71::11"), 221, 92),
-                new IpResource.AnswerRule(IpAddress.parse("fd71::11"), "ipsec1", 221, 93),
-                new IpResource.ProbeStop(IpAddress.parse("fd71::11"), 94),
+                new IpResource.ProbeReplyRule(IpAddress.parse("fd71::11"), "ipsec1", 221, 93),
+                new IpResource.ProbeRejectRule(IpAddress.parse("fd71::11"), 94),
                 new IpResource.Forwarder("lo"),
                 new IpResource.Sysctl(SETTING, "0"));
     }
 
     @Override
-    protected List<IpResource> second() {
+    protected List<IpResource> secondPlan() {
         return List.of(
                 new IpResource.Device("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
                 new IpResource.Unreachable(Cidr.parse("10.244.0.0/16")),
                 new IpResource.Unreachable(Cidr.parse("10.245.0.0/16")),
-                edge("10.244.6.0/24", "10.244.0.0", "100.71.0.11"),
+                edgeRoute("10.244.6.0/24", "10.244.0.0", "100.71.0.11"),
                 new IpResource.EdgeRoute(Cidr.parse("10.244.5.0/24"), null),
                 new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:5::/64"), null),
                 new IpResource.DeviceRoute(Cidr.parse("10.97.0.0/16"), "selvedge0"),
@@ -75,7 +76,7 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Sysctl(SETTING, "1"));
     }
 
-    private static IpResource edge(String to, String via, String source) {
+    private static IpResource edgeRoute(String to, String via, String source) {
         return new IpResource.EdgeRoute(
                 Cidr.parse(to),
                 new IpResource.Hop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));

@@ -32,7 +32,7 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Override
-    protected Driver<IpResource> opened() {
+    protected Driver<IpResource> openDriver() {
         return new IpDriver(
                 node.commands(),
                 new TreeSet<>(List.of(SETTING)),
@@ -45,7 +45,7 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Override
-    protected boolean isLasting(String key) {
+    protected boolean isPermanent(String key) {
         return key.startsWith("sysctl ") || key.startsWith("forwarding ");
     }
 
@@ -62,7 +62,7 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.DeviceRoute _ -> node.exec("ip route del " + rest);
             case IpResource.RuleToMain(var to, _) ->
                     node.exec("ip %s rule del to %s".formatted(to.isV6() ? "-6" : "-4", to));
-            case IpResource.NearRule rule ->
+            case IpResource.UnderlayRule rule ->
                     node.exec(
                             "ip %s rule del priority %d"
                                     .formatted(rule.to().isV6() ? "-6" : "-4", rule.priority()));
@@ -70,11 +70,11 @@ class IpDriverNetnsIT extends IpContract {
                     node.exec(
                             "ip %s rule del priority %d"
                                     .formatted(rule.v6() ? "-6" : "-4", rule.priority()));
-            case IpResource.ProbeRule rule -> loseRule(rule.from(), rule.priority());
-            case IpResource.AnswerRule rule -> loseRule(rule.from(), rule.priority());
-            case IpResource.ProbeStop rule -> loseRule(rule.from(), rule.priority());
-            case IpResource.SourceRule rule -> loseRule(rule.from(), rule.priority());
-            case IpResource.SpecificRule _, IpResource.UplinkRoute _ ->
+            case IpResource.ProbeRule rule -> deleteRule(rule.from(), rule.priority());
+            case IpResource.ProbeReplyRule rule -> deleteRule(rule.from(), rule.priority());
+            case IpResource.ProbeRejectRule rule -> deleteRule(rule.from(), rule.priority());
+            case IpResource.SourceRule rule -> deleteRule(rule.from(), rule.priority());
+            case IpResource.NonDefaultRoutesRule _, IpResource.UplinkRoute _ ->
                     throw new AssertionError("covered by UplinksIT");
             case IpResource.Precedence _ -> throw new AssertionError("derived from other rules");
             case IpResource.PodBridge(var name, _) ->
@@ -87,75 +87,77 @@ class IpDriverNetnsIT extends IpContract {
         }
     }
 
-    private void loseRule(IpAddress from, int priority) {
+    private void deleteRule(IpAddress from, int priority) {
         node.exec("ip %s rule del priority %d".formatted(from.isV6() ? "-6" : "-4", priority));
     }
 
     @Test
-    void theDeviceIsABridgeWithoutPortsThatComesUpAgain() throws IOException {
-        reconcile(first());
+    void createsDeviceAsBridgeAndBringsItBackUp() throws IOException {
+        reconcile(firstPlan());
         assertThat(node.exec("ip -d link show selvedge0")).contains("bridge", "alias selvedge");
         node.exec("ip link set selvedge0 down");
-        reconcile(first());
-        assertStanding(first());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
         assertThat(node.exec("ip link show selvedge0")).contains(",UP");
     }
 
     @Test
-    void aForeignSettingIsSetBack() throws IOException {
-        reconcile(first());
+    void revertsExternalSysctlChange() throws IOException {
+        reconcile(firstPlan());
         node.exec("sysctl -q -w " + SETTING + "=1");
-        reconcile(first());
+        reconcile(firstPlan());
         assertThat(node.exec("sysctl -n " + SETTING).strip()).isEqualTo("0");
     }
 
     @Test
-    void aDeviceThatSomebodyStoppedForwardsAgain() throws IOException {
-        reconcile(first());
+    void restoresForwardingOnDevice() throws IOException {
+        reconcile(firstPlan());
         for (var setting : List.of("forwarding=0", "rp_filter=1")) {
             node.exec("sysctl -q -w net.ipv4.conf.lo." + setting);
-            assertThat(opened().observe()).doesNotContain("forwarding dev lo");
-            reconcile(first());
-            assertStanding(first());
+            assertThat(openDriver().observe()).doesNotContain("forwarding dev lo");
+            reconcile(firstPlan());
+            assertApplied(firstPlan());
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"route del default", "route flush dev eth0", "address flush dev eth0"})
-    void aProbePodThatLostItsWayIsMadeAnew(String mishap) throws IOException {
-        reconcile(first());
-        node.exec("ip -n %s %s".formatted(probe().name(), mishap));
-        reconcile(first());
+    void recreatesProbePodThatLostRouteOrAddress(String fault) throws IOException {
+        reconcile(firstPlan());
+        node.exec("ip -n %s %s".formatted(probe().name(), fault));
+        reconcile(firstPlan());
         assertThat(node.exec("ip -n %s route show default".formatted(probe().name())))
                 .contains("via 10.244.1.1");
     }
 
     @Test
-    void aPodOnAnotherBridgeIsNamedAndLeftThere() throws IOException {
-        reconcile(first());
+    void reportsPodOnForeignBridgeWithoutMovingIt() throws IOException {
+        reconcile(firstPlan());
         try (var pod = NetworkNamespace.create("machine-pod")) {
             NetworkNamespace.wire(node, "veth1", pod, "eth0");
             pod.exec("ip address add 10.244.1.2/24 dev eth0");
             node.exec("ip link add docker0 type bridge");
             node.exec("ip link set veth1 master docker0");
-            reconcile(first());
+            reconcile(firstPlan());
 
-            var driver = opened();
+            var driver = openDriver();
             var _ = driver.observe();
-            assertThat(driver.hindrance()).contains("another bridge than cni0", "veth1");
+            assertThat(driver.findConflict()).contains("another bridge than cni0", "veth1");
             assertThat(node.exec("ip link show veth1")).contains("master docker0");
         }
     }
 
     @Test
-    void thePodBridgeHasNoAddressButItsGateways() throws IOException {
-        reconcile(first());
+    void removesNonGatewayAddressesFromPodBridge() throws IOException {
+        reconcile(firstPlan());
         node.exec("ip address add 10.42.7.1/24 dev cni0");
         node.exec("ip route add 198.51.100.0/24 dev cni0 src 10.244.1.1");
-        reconcile(first());
-        assertStanding(first());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
         assertThat(node.exec("ip route show dev cni0"))
-                .as("the route that the kernel dropped while its source address was" + " briefly removed")
+                .as(
+                        "the route that the kernel dropped while its source address was"
+                                + " briefly removed")
                 .contains("198.51.100.0/24");
         assertThat(node.exec("ip -4 -o address show dev cni0"))
                 .contains("10.244.1.1/24")
@@ -164,8 +166,8 @@ class IpDriverNetnsIT extends IpContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"ip link del cni0", "ip link set veth1 nomaster"})
-    void podsThatLostTheBridgeArePluggedInAgainAndNobodyElse(String mishap) throws IOException {
-        reconcile(first());
+    void reattachesOnlyPodVethsToBridge(String fault) throws IOException {
+        reconcile(firstPlan());
         try (var pod = NetworkNamespace.create("machine-pod");
                 var other = NetworkNamespace.create("machine-pod")) {
             NetworkNamespace.wire(node, "veth1", pod, "eth0");
@@ -173,15 +175,15 @@ class IpDriverNetnsIT extends IpContract {
             pod.exec("ip address add 10.244.1.2/24 dev eth0");
             other.exec("ip address add 172.17.0.2/24 dev eth0");
             node.exec("ip link set veth1 master cni0");
-            node.exec(
-                    "ip link set cni0 address 02:00:00:00:00:07"); // as if the CNI plugin had created the
-                                                                   // bridge
+            node.exec("ip link set cni0 address 02:00:00:00:00:07"); // as if the CNI plugin had
+            // created the
+            // bridge
             assertThat(pod.succeeds("ping -c 1 -W 5 10.244.1.1")).isTrue();
 
-            node.exec(mishap);
-            reconcile(first());
+            node.exec(fault);
+            reconcile(firstPlan());
 
-            assertStanding(first());
+            assertApplied(firstPlan());
             assertThat(pod.succeeds("ping -c 1 -W 2 10.244.1.1"))
                     .as("the gateway is reachable regardless of its previous MAC address")
                     .isTrue();
@@ -191,15 +193,16 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Test
-    void theGatewayKeepsItsAddressWhilePodsComeAndGo() throws IOException {
-        reconcile(first());
+    void keepsGatewayMacAddressWhenPodIsAdded() throws IOException {
+        reconcile(firstPlan());
         node.exec(
                 "ip link add veth1 address 00:00:00:00:00:01 master cni0 type veth peer name veth2");
         assertThat(node.exec("ip link show cni0")).contains("02:53:0a:f4:01:01");
     }
 
     /**
-     * The probe pod has the last address of the pod CIDR, so health probes would detect none of these rules and routes.
+     * The probe pod has the last address of the pod CIDR, so health probes would detect none of
+     * these rules and routes.
      */
     @ParameterizedTest
     @CsvSource({
@@ -208,27 +211,26 @@ class IpDriverNetnsIT extends IpContract {
         "ip route add blackhole 10.244.1.0/26, 'ip route del 10.244.1.0/26'",
         "ip -6 route add blackhole fd44:0:0:1::/80, 'ip -6 route del fd44:0:0:1::/80'"
     })
-    void whatDivertsSomePodsAloneIsNamed(String command, String named) throws IOException {
-        reconcile(first());
+    void reportsForeignRuleOrRouteThatDivertsSomePods(String command, String expectedHint)
+            throws IOException {
+        reconcile(firstPlan());
         node.exec("ip rule add to 198.51.100.0/24 lookup 77 priority 40");
         node.exec("ip rule add to 10.244.3.0/26 lookup 77 priority 5000");
         node.exec("ip address replace fd44:0:0:1::1/128 dev selvedge0 nodad");
-        var driver = opened();
+        var driver = openDriver();
         driver.observe();
-        assertThat(driver.hindrance()).isNull();
+        assertThat(driver.findConflict()).isNull();
         node.exec(command);
-        assertThat(driver.hindrance()).contains(named);
+        assertThat(driver.findConflict()).contains(expectedHint);
     }
 
-    /**
-     * Adds the VPN's rules as wg-quick(8) does, each in front of all existing rules.
-     */
+    /** Adds the VPN's rules as wg-quick(8) does, each in front of all existing rules. */
     @ParameterizedTest
     @CsvSource({
         "-4, 10.244.0.0/16, 10.244.1.0/24, 10.244.2.7, 198.51.100.7",
         "-6, fd44::/48, fd44:0:0:1::/64, fd44:0:0:2::7, 2001:db8::7"
     })
-    void packetsToPodsPassOverTheRulesOfAVpn(
+    void podTrafficBypassesVpnRules(
             String family, String cluster, String pods, String pod, String other)
             throws IOException {
         var all = Cidr.parse(cluster);
@@ -239,9 +241,9 @@ class IpDriverNetnsIT extends IpContract {
                         new IpResource.RuleToMain(all, HostConfig.LAST_PRIORITY),
                         new IpResource.Precedence(all));
         var ip = "ip " + family + " ";
-        var bare = node.exec(ip + "rule");
+        var initialRules = node.exec(ip + "rule");
         reconcile(plan);
-        var alone = node.exec(ip + "rule");
+        var rulesWithoutVpn = node.exec(ip + "rule");
         node.exec("ip link add vpn0 up type bridge");
         node.exec(ip + "route add default dev vpn0 table 51820");
         var vpn =
@@ -253,7 +255,7 @@ class IpDriverNetnsIT extends IpContract {
         for (var rule : vpn) {
             node.exec(ip + "rule add " + rule);
             reconcile(plan);
-            assertStanding(plan);
+            assertApplied(plan);
             assertThat(node.succeeds(ip + "route get " + pod)).as(node.exec(ip + "rule")).isFalse();
             assertThat(node.exec(ip + "route get " + other)).contains("vpn0");
         }
@@ -261,20 +263,21 @@ class IpDriverNetnsIT extends IpContract {
 
         vpn.forEach(rule -> node.exec(ip + "rule del " + rule));
         reconcile(plan);
-        assertThat(node.exec(ip + "rule")).isEqualTo(alone);
+        assertThat(node.exec(ip + "rule")).isEqualTo(rulesWithoutVpn);
         node.exec(ip + "rule add " + vpn.getFirst());
         reconcile(plan);
         node.exec(ip + "rule del " + vpn.getFirst());
         reconcile(List.of());
-        assertThat(node.exec(ip + "rule")).isEqualTo(bare);
+        assertThat(node.exec(ip + "rule")).isEqualTo(initialRules);
     }
 
     /**
-     * Pings the probe pod through the bridge, as traffic from a pod on another node would reach a local pod.
+     * Pings the probe pod through the bridge, as traffic from a pod on another node would reach a
+     * local pod.
      */
     @Test
-    void theProbePodAnswersBehindTheBridge() throws IOException {
-        reconcile(first());
+    void probePodIsReachableThroughBridge() throws IOException {
+        reconcile(firstPlan());
         assertThat(node.succeeds("ping -c 1 -W 5 10.244.1.254")).isTrue();
         assertThat(node.succeeds("ping -c 1 -W 5 fd44:0:0:1::fffe")).isTrue();
         assertThat(probe().inside().run("", "ip", "-4", "route", "show", "default"))
@@ -282,7 +285,7 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Test
-    void whatIsForeignIsNeitherReportedNorTouched() throws IOException {
+    void ignoresForeignResources() throws IOException {
         node.exec("ip link add foreign0 type bridge");
         node.exec("ip link set foreign0 up");
         node.exec("ip address add 192.0.2.1/32 dev foreign0");
@@ -290,59 +293,60 @@ class IpDriverNetnsIT extends IpContract {
         node.exec("ip route add 10.96.0.0/24 dev foreign0");
         node.exec("ip rule add to 10.250.1.0/24 lookup main priority 99");
         var foreign = snapshot();
-        assertThat(opened().observe()).allMatch(this::isLasting);
+        assertThat(openDriver().observe()).allMatch(this::isPermanent);
 
-        reconcile(first());
+        reconcile(firstPlan());
         reconcile(List.of());
 
         assertThat(snapshot()).isEqualTo(foreign);
     }
 
-    /**
-     * Such a route diverts pod traffic from its tunnel, and health probes may not detect that.
-     */
+    /** Such a route diverts pod traffic from its tunnel, and health probes may not detect that. */
     @Test
-    void aForeignRouteAmongThoseOfPathsIsNamed() throws IOException {
-        reconcile(first());
-        assertThat(opened().hindrance()).isNull();
+    void reportsForeignRouteInPathTable() throws IOException {
+        reconcile(firstPlan());
+        assertThat(openDriver().findConflict()).isNull();
         node.exec("ip route add 10.244.2.0/24 dev selvedge0 table 219 proto 83");
-        assertThat(opened().hindrance()).isNull();
+        assertThat(openDriver().findConflict()).isNull();
         node.exec("ip route add 198.51.100.0/24 dev selvedge0 table 219");
-        assertThat(opened().hindrance()).as("a route to a destination outside the pod CIDRs").isNull();
+        assertThat(openDriver().findConflict())
+                .as("a route to a destination outside the pod CIDRs")
+                .isNull();
         node.exec("ip route add 10.244.2.128/25 dev selvedge0 table 219");
-        assertThat(opened().hindrance()).contains("10.244.2.128/25 dev selvedge0");
+        assertThat(openDriver().findConflict()).contains("10.244.2.128/25 dev selvedge0");
         node.exec("ip route add blackhole 10.244.2.0/25 table 219");
-        assertThat(opened().hindrance()).contains("'ip route del 10.244.2.0/25 table 219'");
+        assertThat(openDriver().findConflict()).contains("'ip route del 10.244.2.0/25 table 219'");
     }
 
     /**
-     * The kernel gives IPv6 routes a non-zero default metric, so a foreign route with a lower metric takes precedence.
+     * The kernel gives IPv6 routes a non-zero default metric, so a foreign route with a lower
+     * metric takes precedence.
      */
     @Test
-    void aForeignRouteToTheSamePodsIsNamedWhereItGoesFirst() throws IOException {
-        reconcile(first());
+    void reportsForeignRouteToSamePodsWithLowerMetric() throws IOException {
+        reconcile(firstPlan());
         node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 proto 83");
         node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 2000");
-        assertThat(opened().hindrance()).isNull();
+        assertThat(openDriver().findConflict()).isNull();
         node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 100");
-        assertThat(opened().hindrance()).contains("/64 dev selvedge0 table 219");
+        assertThat(openDriver().findConflict()).contains("/64 dev selvedge0 table 219");
     }
 
     @Test
-    void aDeviceOfAnotherKindWithOurNameIsRefused() {
+    void failsWhenForeignDeviceHasManagedName() {
         node.exec("ip link add selvedge0 type veth peer name other0");
-        assertThatThrownBy(() -> reconcile(first()))
+        assertThatThrownBy(() -> reconcile(firstPlan()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("File exists")
                 .hasMessageContaining("remove it");
     }
 
     @Test
-    void aSettingOfADeviceToComeFailsAfterAllElseWasMade() throws IOException {
+    void appliesRestOfPlanWhenSysctlDeviceIsMissing() throws IOException {
         var early = new IpResource.Sysctl("net.ipv4.conf.ipsec0.send_redirects", "0");
         var plan = List.<IpResource>of(new IpResource.Device("selvedge0"), early);
         assertThatThrownBy(() -> reconcile(plan)).hasMessageContaining("ipsec0");
-        assertThat(opened().observe()).contains("device selvedge0");
+        assertThat(openDriver().observe()).contains("device selvedge0");
     }
 
     private String snapshot() {

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests {@link KernelMonitor} with nftables events from a real kernel.
- */
+/** Tests {@link KernelMonitor} with nftables events from a real kernel. */
 @Tag("kernel")
 class KernelMonitorNetnsIT {
     private static final String TABLE =
@@ -34,7 +32,7 @@ class KernelMonitorNetnsIT {
     private final AtomicInteger foreign = new AtomicInteger();
 
     @AfterEach
-    void part() {
+    void deleteNamespace() {
         node.close();
     }
 
@@ -47,8 +45,8 @@ class KernelMonitorNetnsIT {
                 "add table inet selvedge { flags dormant; }",
                 "flush ruleset"
             })
-    void whatIsDoneToOurTableIsHeard(String command) {
-        try (var _ = listening()) {
+    void reportsChangesToManagedTable(String command) {
+        try (var _ = startMonitor()) {
             node.exec("nft -f -", command);
 
             await().until(() -> changes.get() > 0);
@@ -57,30 +55,30 @@ class KernelMonitorNetnsIT {
     }
 
     @Test
-    void aRuleOfAnotherFirewallIsHeardAndOurElementsAreNoNews() {
-        try (var kernel = listening()) {
+    void reportsForeignRulesAndIgnoresAddedSetElements() {
+        try (var kernel = startMonitor()) {
             node.exec("nft -f -", "add element inet selvedge ports { 3 }");
             node.exec("iptables -A FORWARD -j DROP");
             await().until(() -> foreign.get() == 1);
             node.exec("iptables -F");
 
             await().until(() -> foreign.get() == 2);
-            awaitRest(kernel);
+            awaitIdle(kernel);
             assertThat(changes).hasValue(0);
         }
     }
 
-    private KernelMonitor listening() {
+    private KernelMonitor startMonitor() {
         node.exec("nft -f -", TABLE);
         var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()));
         await().until(() -> kernel.changes() > 0);
-        awaitRest(kernel);
+        awaitIdle(kernel);
         kernel.onChange(changes::incrementAndGet);
         kernel.onForeignRule(foreign::incrementAndGet);
         return kernel;
     }
 
-    private static void awaitRest(KernelMonitor kernel) {
+    private static void awaitIdle(KernelMonitor kernel) {
         var last = new AtomicLong();
         await().during(Duration.ofMillis(1_200))
                 .until(() -> last.getAndSet(kernel.changes()) == last.get());

@@ -12,11 +12,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the filtering of ip-monitor(8) output. A host that often starts and stops containers produces many irrelevant events.
+ * Tests the filtering of ip-monitor(8) output. A host that often starts and stops containers
+ * produces many irrelevant events.
  */
 class KernelMonitorTest {
-    private final Predicate<String> matters =
-            KernelMonitor.ours(Set.of("cni0", "ipsec0")).asMatchPredicate();
+    private final Predicate<String> isRelevant =
+            KernelMonitor.driftFilter(Set.of("cni0", "ipsec0")).asMatchPredicate();
 
     @ParameterizedTest
     @ValueSource(
@@ -36,8 +37,8 @@ class KernelMonitorTest {
                 "10.244.2.128/25 dev eth0 table 219 scope link ",
                 "Deleted 10.244.2.128/25 dev eth0 table 219 scope link "
             })
-    void whatWasTakenFromUsOrPutInOurWay(String line) {
-        assertThat(matters).accepts(line);
+    void matchesLossOfManagedResourcesAndConflictingRoutes(String line) {
+        assertThat(isRelevant).accepts(line);
     }
 
     @ParameterizedTest
@@ -54,25 +55,26 @@ class KernelMonitorTest {
                 "172.17.0.0/16 dev docker0 proto kernel scope link src 172.17.0.1 linkdown ",
                 "Deleted 192.0.2.0/24 via 10.0.0.1 dev eth0 proto bird metric 32 "
             })
-    void whatIsOthersOrWeAdd(String line) {
-        assertThat(matters).rejects(line);
+    void ignoresUnrelatedEventsAndManagedAdditions(String line) {
+        assertThat(isRelevant).rejects(line);
     }
 
     @Test
-    void aLossNamesItsTable() {
+    void extractsTableFromDeletionEvent() {
         for (var line :
                 List.of(
                         "Deleted 220:\tfrom all lookup 220",
                         "Deleted fd00:244::/48 dev ipsec0 table 220 proto static metric 1024 pref medium")) {
-            assertThat(KernelMonitor.LOSS.matcher(line).replaceFirst("$1")).isEqualTo("220");
+            assertThat(KernelMonitor.TABLE_DELETION.matcher(line).replaceFirst("$1"))
+                    .isEqualTo("220");
         }
         assertThat("10.244.0.0/16 dev ipsec0 table 220 proto static")
-                .doesNotMatch(KernelMonitor.LOSS);
+                .doesNotMatch(KernelMonitor.TABLE_DELETION);
     }
 
     @Test
-    void aRuleThatMayLeadOurPacketsAwayIsHeard() {
-        assertThat(KernelMonitor.FOREIGN_WAY.asMatchPredicate())
+    void matchesForeignRuleThatMayDivertTraffic() {
+        assertThat(KernelMonitor.FOREIGN_RULE.asMatchPredicate())
                 .accepts("50:\tfrom all to 10.244.4.0/24 lookup 77 ")
                 .accepts("205:\tnot from all fwmark 0xca6c lookup 51820")
                 .rejects("90:\tfrom 100.71.0.11 tos 0x14 lookup 222 proto 83 ")

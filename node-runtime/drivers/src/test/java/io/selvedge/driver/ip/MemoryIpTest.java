@@ -15,7 +15,7 @@ class MemoryIpTest extends IpContract {
     private final MemoryDriver<IpResource> memory = new MemoryDriver<>("ip");
 
     @Override
-    protected Driver<IpResource> opened() {
+    protected Driver<IpResource> openDriver() {
         return memory;
     }
 
@@ -25,12 +25,12 @@ class MemoryIpTest extends IpContract {
     }
 
     @Test
-    void aFailureAskedForLeavesHalfAndTheNextTryRepairs() throws IOException {
+    void injectedFailureAppliesHalfAndRetryCompletes() throws IOException {
         memory.failNext(1);
-        assertThatThrownBy(() -> reconcile(first())).isInstanceOf(IOException.class);
-        assertThat(memory.observe()).hasSize(first().size() / 2);
-        reconcile(first());
-        assertStanding(first());
-        assertThat(memory.operations()).isEqualTo(first().size());
+        assertThatThrownBy(() -> reconcile(firstPlan())).isInstanceOf(IOException.class);
+        assertThat(memory.observe()).hasSize(firstPlan().size() / 2);
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
+        assertThat(memory.operations()).isEqualTo(firstPlan().size());
     }
 }

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs the driver contract for the routes of healthy paths against a real kernel.
- */
+/** Runs the driver contract for the routes of healthy paths against a real kernel. */
 @Tag("kernel")
 class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     private NetworkNamespace node = NetworkNamespace.create("machine-paths");
@@ -38,22 +36,22 @@ class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     }
 
     @Override
-    protected Driver<IpResource> opened() {
+    protected Driver<IpResource> openDriver() {
         return new PathRouteDriver(node.commands());
     }
 
     @Override
-    protected List<IpResource> first() {
+    protected List<IpResource> firstPlan() {
         return List.of(
                 path("10.244.2.0/24", "10.244.1.1"),
                 path("100.71.0.12/32", "100.71.0.11"),
-                path("10.244.5.0/24", "10.244.1.1").limited(1280),
+                path("10.244.5.0/24", "10.244.1.1").withMtu(1280),
                 new IpResource.ProbeRoute(
                         IpAddress.parse("100.71.0.12"), "ipsec1", IpAddress.parse("100.71.0.11")));
     }
 
     @Override
-    protected List<IpResource> second() {
+    protected List<IpResource> secondPlan() {
         return List.of(
                 path("10.244.3.0/24", "10.244.1.1"),
                 path("10.244.5.0/24", "10.244.1.1"),
@@ -68,9 +66,9 @@ class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     }
 
     @Test
-    void routesOfOthersStay() throws IOException {
+    void keepsForeignRoutes() throws IOException {
         node.exec("ip route add 10.9.0.0/16 dev ipsec1 table 219");
-        reconcile(first());
+        reconcile(firstPlan());
         reconcile(List.of());
         assertThat(node.exec("ip route show table 219")).contains("10.9.0.0/16");
     }

@@ -24,17 +24,17 @@ class StalledConnectionsNetnsIT {
     private static final int PORT = 2551;
 
     @Test
-    void thoseEndThatSentInVainToWhoIsBack() throws IOException {
+    void closesOnlyStalledConnectionsToRecoveredPeers() throws IOException {
         try (var node = NetworkNamespace.create("machine-s");
                 var _ = node.inside(StalledConnectionsNetnsIT::listen);
                 var stalled = node.inside(() -> connect("127.0.0.2"));
-                var stalledOfV6 = node.inside(() -> connect("::1"));
+                var stalledV6 = node.inside(() -> connect("::1"));
                 var idle = node.inside(() -> connect("127.0.0.2"));
-                var stillAway = node.inside(() -> connect("127.0.0.3"))) {
+                var stillUnreachable = node.inside(() -> connect("127.0.0.3"))) {
             node.exec(
                     "nft -f -",
                     "table inet cut { chain input { type filter hook input priority 0; policy drop; }; }");
-            for (var socket : new Socket[] {stalled, stalledOfV6, stillAway}) {
+            for (var socket : new Socket[] {stalled, stalledV6, stillUnreachable}) {
                 socket.getOutputStream().write(1);
             }
             await().atMost(Duration.ofSeconds(30))
@@ -46,11 +46,11 @@ class StalledConnectionsNetnsIT {
                                     == 3);
 
             new StalledConnections(node.commands(), PORT)
-                    .end(Set.of(IpAddress.parse("127.0.0.2"), IpAddress.parse("::1")));
+                    .abort(Set.of(IpAddress.parse("127.0.0.2"), IpAddress.parse("::1")));
 
             assertThat(node.exec("ss -Htn dport = :" + PORT))
                     .hasLineCount(2)
-                    .contains(":" + idle.getLocalPort(), ":" + stillAway.getLocalPort());
+                    .contains(":" + idle.getLocalPort(), ":" + stillUnreachable.getLocalPort());
             assertThatThrownBy(stalled.getInputStream()::read).isInstanceOf(SocketException.class);
         }
     }

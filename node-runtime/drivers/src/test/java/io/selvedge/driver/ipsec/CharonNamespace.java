@@ -7,9 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A network namespace that belongs to this test run. Closing this object deletes the namespace.
- */
+/** A network namespace that belongs to this test run. Closing this object deletes the namespace. */
 record CharonNamespace(String name) implements AutoCloseable {
 
     static CharonNamespace create(String role) throws IOException {
@@ -19,11 +17,9 @@ record CharonNamespace(String name) implements AutoCloseable {
         return namespace;
     }
 
-    /**
-     * Connects two namespaces with a veth pair. Both ends are named {@code wan}.
-     */
-    static void connect(CharonNamespace one, CharonNamespace other) throws IOException {
-        one.ip("link", "add", "wan", "type", "veth", "peer", "name", "wan", "netns", other.name);
+    /** Connects two namespaces with a veth pair. Both ends are named {@code wan}. */
+    static void connect(CharonNamespace first, CharonNamespace second) throws IOException {
+        first.ip("link", "add", "wan", "type", "veth", "peer", "name", "wan", "netns", second.name);
     }
 
     List<String> prefix() {
@@ -37,9 +33,9 @@ record CharonNamespace(String name) implements AutoCloseable {
     }
 
     String exec(String input, String... command) throws IOException {
-        var whole = new ArrayList<>(prefix());
-        whole.addAll(List.of(command));
-        return run(whole, input);
+        var fullCommand = new ArrayList<>(prefix());
+        fullCommand.addAll(List.of(command));
+        return run(fullCommand, input);
     }
 
     @Override
@@ -52,15 +48,15 @@ record CharonNamespace(String name) implements AutoCloseable {
         try (var stdin = process.getOutputStream()) {
             stdin.write(input.getBytes(StandardCharsets.UTF_8));
         }
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (process.waitFor() != 0) {
-                throw new IOException(String.join(" ", command) + ": " + said);
+                throw new IOException(String.join(" ", command) + ": " + output);
             }
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
             throw new IOException(stopped);
         }
-        return said;
+        return output;
     }
 }

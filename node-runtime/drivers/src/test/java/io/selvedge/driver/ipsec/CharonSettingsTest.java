@@ -18,14 +18,14 @@ class CharonSettingsTest {
                             + "f58b7bb5d69ed6bbe77d7635165cdb507b492b4e486fba08af219c7b6a335a");
 
     @Test
-    void refusesAnUnknownBackendInPlainWords() {
-        assertThat(Esp.named("kernel")).isEqualTo(Esp.KERNEL);
-        assertThatThrownBy(() -> Esp.named("xfrm"))
+    void rejectsUnknownEspBackendAndListsValidValues() {
+        assertThat(EspBackend.parse("kernel")).isEqualTo(EspBackend.KERNEL);
+        assertThatThrownBy(() -> EspBackend.parse("xfrm"))
                 .hasMessageContaining("write auto, kernel or userspace");
     }
 
     @Test
-    void refusesAPathTooLongForASocket() {
+    void rejectsPathTooLongForUnixSocket() {
         assertThatThrownBy(() ->
                         CharonSettings.connector(
                                 Path.of("/" + "x".repeat(100)), Path.of("/no/charon")))
@@ -33,22 +33,22 @@ class CharonSettingsTest {
     }
 
     @Test
-    void namesKeysAsTheDaemonDoes() {
+    void computesSameKeyIdAsDaemon() {
         assertThat(KeyId.of(KEY)).isEqualTo("0933cbba6a762e94bb7873b6dea33408ecc4983d");
         assertThatThrownBy(() -> KeyId.of(new IkeKey(Bytes.of(new byte[32]))))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void neverPrintsAPrivateKey() {
+    void omitsPrivateKeyFromToString() {
         assertThat(new OwnIkeKey(KEY, Bytes.ofHex("cafe")).toString()).doesNotContain("cafe");
     }
 
     @Test
-    void onlyOurNamesAreOurs() {
-        assertThat(ConnectionNames.isConnection("edge1-0123456789abcdef01234567")).isTrue();
-        assertThat(ConnectionNames.isConnection("office")).isFalse();
-        assertThat(ConnectionNames.isConnection("-0123456789abcdef01234567")).isFalse();
-        assertThat(ConnectionNames.isConnection("edge1-0123456789ABCDEF01234567")).isFalse();
+    void recognizesOnlyManagedConnectionNames() {
+        assertThat(ConnectionNames.isManaged("edge1-0123456789abcdef01234567")).isTrue();
+        assertThat(ConnectionNames.isManaged("office")).isFalse();
+        assertThat(ConnectionNames.isManaged("-0123456789abcdef01234567")).isFalse();
+        assertThat(ConnectionNames.isManaged("edge1-0123456789ABCDEF01234567")).isFalse();
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.jvici.Message;
+import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
@@ -23,7 +23,7 @@ class ConnectionMessageTest {
     private static final IkeKey PEER = IkeKey.ofHex("01".repeat(91));
 
     @Test
-    void anInitiatorKnowsWhereToAndRestarts() {
+    void initiatorHasRemoteAddressesAndRestartsOnDpd() {
         var connection = connection(true, IpAddress.parse("10.99.1.2"), IpAddress.parse("fd00::2"));
         var message = settings(connection);
 
@@ -42,7 +42,7 @@ class ConnectionMessageTest {
     }
 
     @Test
-    void aResponderTakesThePeerFromAnywhere() {
+    void responderAcceptsAnyRemoteAddress() {
         var connection = connection(false);
         var message = settings(connection);
 
@@ -53,17 +53,17 @@ class ConnectionMessageTest {
     }
 
     @Test
-    void connectionsThatDifferInSelectorsDifferInTheirIkeSettingsToo() {
+    void differentConnectionsGetDifferentRekeyTimes() {
         assertThat(settings(connection(true)).text("rekey_time"))
                 .isNotEqualTo(settings(connection(false)).text("rekey_time"));
         assertThat(ConnectionMessage.rekeySeconds("x")).isBetween(4 * 3600, 4 * 3600 + 1800);
     }
 
-    private static Message settings(Connection connection) {
+    private static ViciMessage settings(Connection connection) {
         return ConnectionMessage.of(
                         connection,
                         CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")),
-                        Esp.USERSPACE,
+                        EspBackend.USERSPACE,
                         0)
                 .section(connection.name());
     }
@@ -82,9 +82,9 @@ class ConnectionMessageTest {
     }
 
     @Test
-    void n12_inTheKernelNoTwoPeersOfOneNatShareAReqid() {
+    void assignsUniqueReqidPerPeerWithKernelEsp() {
         var key = new IkeKey(Bytes.of(new byte[91]));
-        var ends = new TreeSet<>(List.of(Cidr.parse("100.71.0.1/32")));
+        var selectors = new TreeSet<>(List.of(Cidr.parse("100.71.0.1/32")));
         var daemon = CharonSettings.connector(Path.of("/run/x"), Path.of("/no/charon"));
 
         assertThat(
@@ -98,10 +98,10 @@ class ConnectionMessageTest {
                                                 List.of(),
                                                 500,
                                                 false,
-                                                ends,
-                                                ends))
+                                                selectors,
+                                                selectors))
                                 .map(each ->
-                                        ConnectionMessage.of(each, daemon, Esp.KERNEL, 0)
+                                        ConnectionMessage.of(each, daemon, EspBackend.KERNEL, 0)
                                                 .section(each.name())
                                                 .section("children")
                                                 .section(each.child())
@@ -110,17 +110,17 @@ class ConnectionMessageTest {
     }
 
     @Test
-    void p8_inUserspaceNoTwoChildrenOfAConnectorShareAReqid() {
+    void assignsUniqueReqidPerChildSaWithUserspaceEsp() {
         var own = Set.of(Cidr.parse("10.244.0.0/24"), Cidr.parse("100.71.0.1/32"));
         var all = Set.of(Cidr.parse("10.0.0.0/8"), Cidr.parse("100.71.0.0/16"));
 
         var reqids =
                 IntStream.range(2, 20_000)
                         .mapToObj(number -> "%d.%d".formatted(number / 256, number % 256))
-                        .map(end ->
+                        .map(octets ->
                                 Set.of(
-                                        Cidr.parse("10." + end + ".0/24"),
-                                        Cidr.parse("100.71." + end + "/32")))
+                                        Cidr.parse("10." + octets + ".0/24"),
+                                        Cidr.parse("100.71." + octets + "/32")))
                         .flatMap(edge ->
                                 Stream.of(reqid("edge", own, edge), reqid("edge", all, edge)));
 
@@ -128,10 +128,11 @@ class ConnectionMessageTest {
     }
 
     /**
-     * Among CHILD_SAs with the same reqid, the newest CHILD_SA gets the packets, whichever policy the packets match.
+     * Among CHILD_SAs with the same reqid, the newest CHILD_SA gets the packets, whichever policy
+     * the packets match.
      */
     @Test
-    void n7_childrenThatSelectTheSameShareTheirs() {
+    void childSasWithEqualSelectorsShareReqid() {
         var own = Set.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("100.71.0.11/32"));
         var all = Set.of(Cidr.parse("10.244.0.0/16"), Cidr.parse("100.71.0.0/16"));
 

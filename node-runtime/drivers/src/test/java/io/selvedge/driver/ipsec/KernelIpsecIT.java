@@ -14,22 +14,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
 /**
- * Runs the charon contract with kernel ESP. If the kernel lacks ESP support, the test is skipped, and the test launcher reports the skip together with the script that runs the test in an emulator.
+ * Runs the charon contract with kernel ESP. If the kernel lacks ESP support, the test is skipped,
+ * and the test launcher reports the skip together with the script that runs the test in an
+ * emulator.
  */
 @EnabledIf("isEnabledOrRecordSkip")
 @Tag("kernel")
-class KernelIpsecIT extends CharonContract {
+class KernelIpsecIT extends CharonDaemonContract {
     /**
-     * The file that lists skipped tests. The path is relative to the module directory, in which tests run.
+     * The file that lists skipped tests. The path is relative to the module directory, in which
+     * tests run.
      */
-    private static final Path NOT_HERE = Path.of("../../target/not-here");
+    private static final Path SKIPPED_TESTS_FILE = Path.of("../../target/not-here");
 
-    static boolean runsOrSaysNot() throws IOException {
-        if (isPossible()) {
+    static boolean isEnabledOrRecordSkip() throws IOException {
+        if (kernelSupportsEsp()) {
             return true;
         }
         Files.writeString(
-                NOT_HERE,
+                SKIPPED_TESTS_FILE,
                 "KernelIpsecIT: this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
@@ -37,9 +40,10 @@ class KernelIpsecIT extends CharonContract {
     }
 
     /**
-     * Returns whether the kernel supports ESP. The check is deliberately independent of the product's own detection.
+     * Returns whether the kernel supports ESP. The check is deliberately independent of the
+     * product's own detection.
      */
-    static boolean isPossible() throws IOException {
+    static boolean kernelSupportsEsp() throws IOException {
         try (var scratch = CharonNamespace.create("scratch")) {
             return scratch.exec(
                             "ip link add x type xfrm if_id 1 && ip xfrm state add src 192.0.2.1 dst 192.0.2.2 proto esp spi 1 enc cipher_null '' && echo possible; true",
@@ -49,12 +53,12 @@ class KernelIpsecIT extends CharonContract {
     }
 
     @Override
-    Esp esp() {
-        return Esp.KERNEL;
+    EspBackend esp() {
+        return EspBackend.KERNEL;
     }
 
     @Test
-    void n12_whatAKilledDaemonLeftGoesAndWhatIsAnothersStays() throws IOException {
+    void removesStateOfKilledDaemonAndKeepsForeignPolicy() throws IOException {
         leftNamespace.ip(
                 "xfrm", "policy", "add", "dst", "198.51.100.0/24", "dir", "out", "if_id", "7");
         connect();
@@ -73,7 +77,7 @@ class KernelIpsecIT extends CharonContract {
     }
 
     @Test
-    void n12_aDeviceThatWasDeletedComesBack() throws IOException {
+    void recreatesDeletedXfrmDevice() throws IOException {
         leftNamespace.ip("link", "delete", "ipsec0");
 
         assertThat(leftCharon.ensureRunning()).isTrue();
@@ -81,11 +85,11 @@ class KernelIpsecIT extends CharonContract {
     }
 
     @Test
-    void n12_aDaemonWhoseTunnelsWereFlushedIsReplaced() throws IOException {
-        for (var what : List.of("state", "policy")) {
+    void replacesDaemonAfterXfrmFlush() throws IOException {
+        for (var xfrmObject : List.of("state", "policy")) {
             assertThat(left().observe()).isEmpty();
             apply(left(), LEFT_KEY.publicKey(), leftToRight());
-            leftNamespace.ip("xfrm", what, "flush");
+            leftNamespace.ip("xfrm", xfrmObject, "flush");
         }
         assertThat(left().observe()).isEmpty();
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,33 +16,36 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("kernel")
-class UserspaceIpsecIT extends CharonContract {
+class UserspaceIpsecIT extends CharonDaemonContract {
     @Override
-    Esp esp() {
-        return Esp.USERSPACE;
+    EspBackend esp() {
+        return EspBackend.USERSPACE;
     }
 
     @Test
-    void n12_whoEncryptedInUserspaceGoesOnAndANewNodeTriesTheKernel() throws IOException {
-        var auto = new Charon(settings("left", leftNamespace), Esp.AUTO);
+    void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
+        var auto = new CharonDaemon(settings("left", leftNamespace), EspBackend.AUTO);
         assertThat(auto.ensureRunning()).as("started another daemon").isFalse();
         killLeftDaemon();
         auto.ensureRunning();
-        assertThat(auto.esp()).isEqualTo(Esp.USERSPACE);
+        assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
         auto.stop();
 
-        leftCharon = new Charon(settings("new", leftNamespace), Esp.AUTO);
+        leftCharon = new CharonDaemon(settings("new", leftNamespace), EspBackend.AUTO);
         leftCharon.ensureRunning();
         assertThat(leftCharon.esp())
-                .isEqualTo(KernelIpsecIT.isPossible() ? Esp.KERNEL : Esp.USERSPACE);
+                .isEqualTo(
+                        KernelIpsecIT.kernelSupportsEsp()
+                                ? EspBackend.KERNEL
+                                : EspBackend.USERSPACE);
     }
 
     @Test
-    void n12_theKernelIsHadOrRefusedWithWhatToDo() throws IOException {
-        var kernel = new Charon(settings("left", leftNamespace), Esp.KERNEL);
-        if (KernelIpsecIT.isPossible()) {
+    void switchesToKernelEspOrFailsWithHint() throws IOException {
+        var kernel = new CharonDaemon(settings("left", leftNamespace), EspBackend.KERNEL);
+        if (KernelIpsecIT.kernelSupportsEsp()) {
             assertThat(kernel.ensureRunning()).as("started another daemon").isTrue();
-            assertThat(kernel.esp()).isEqualTo(Esp.KERNEL);
+            assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);
         } else {
             assertThatThrownBy(kernel::ensureRunning)
                     .hasMessageContaining("esp4 and esp6, or write auto");
@@ -51,52 +54,53 @@ class UserspaceIpsecIT extends CharonContract {
     }
 
     @Test
-    void p8_lostRoutesComeBackThoughTheFirstLookWasInVain() throws IOException {
+    void restoresLostRoutesWhenFirstCheckFindsNoSas() throws IOException {
         connect();
         leftNamespace.ip("route", "flush", "table", "220");
-        leftCharon.routing().doubt();
-        leftCharon.routing().keep(List.of(), this::esp);
+        leftCharon.routing().requestCheck();
+        leftCharon.routing().repairIfDue(List.of(), this::esp);
 
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> {
-                    assertThat(left().associations()).isNotEmpty();
+                    assertThat(left().listSas()).isNotEmpty();
                     assertThat(leftNamespace.exec("", "ip", "route", "show", "table", "220"))
                             .contains("10.50.2.0/24");
                 });
     }
 
     @Test
-    void p8_routesAreSaidToBeBackOnceAndOnlyWhenTheyAre() throws IOException {
+    void reportsRestoredRoutesOnceAndOnlyAfterRestore() throws IOException {
         connect();
-        var said = new ArrayList<String>();
-        var routing = new DaemonRouting(settings("left", leftNamespace), said::add);
-        var listed = left().associations();
+        var messages = new ArrayList<String>();
+        var routing = new CharonRouting(settings("left", leftNamespace), messages::add);
+        var listed = left().listSas();
         leftNamespace.ip("route", "flush", "table", "220");
 
-        routing.keep(listed, this::esp);
-        assertThat(said).as("messages before the daemon has restored the routes").isEmpty();
+        routing.repairIfDue(listed, this::esp);
+        assertThat(messages).as("messages before the daemon has restored the routes").isEmpty();
         await().atMost(Duration.ofSeconds(30))
                 .until(() -> {
-                    routing.keep(listed, this::esp);
-                    return !said.isEmpty();
+                    routing.repairIfDue(listed, this::esp);
+                    return !messages.isEmpty();
                 });
-        routing.doubt();
-        routing.keep(listed, this::esp);
+        routing.requestCheck();
+        routing.repairIfDue(listed, this::esp);
 
-        assertThat(said).singleElement().asString().endsWith("routes in table 220; put back");
+        assertThat(messages).singleElement().asString().endsWith("routes in table 220; put back");
     }
 
     @Test
-    void n12_aDaemonWorksInBatchesWhilePacketsComeInBulk() throws IOException {
-        var batching = new SchedBatch(new Commands(List.of()));
+    void usesSchedBatchWhilePacketRateIsHigh() throws IOException {
+        var batching = new SchedBatch(new CommandRunner(List.of()));
         var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
-        batching.count(0, 0, leftCharon::process);
+        batching.recordPacketCount(0, 0, leftCharon::process);
 
-        batching.count(2L * SchedBatch.PACKETS_PER_SECOND, 1_000, leftCharon::process);
+        batching.recordPacketCount(2L * SchedBatch.PACKETS_PER_SECOND, 1_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
                 .contains("SCHED_BATCH")
                 .doesNotContain("SCHED_OTHER");
-        batching.count(2L * SchedBatch.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
+        batching.recordPacketCount(
+                2L * SchedBatch.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
         assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

@@ -14,87 +14,90 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that LAN announcements are authenticated, and encrypted for a chosen set of neighbors.
- */
+/** Tests that LAN announcements are authenticated, and encrypted for a chosen set of neighbors. */
 class LanCipherTest {
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final Bytes SAID =
+    private static final Bytes PLAINTEXT =
             Bytes.of("grant and endpoint".getBytes(StandardCharsets.UTF_8));
 
-    private final IkeKeys speaker = IkeKeys.generate(RANDOM);
+    private final IkeKeys sender = IkeKeys.generate(RANDOM);
     private final IkeKeys reader = IkeKeys.generate(RANDOM);
-    private final LanCipher seal = of(speaker, reader.ikeKey());
+    private final LanCipher cipher = cipherFor(sender, reader.ikeKey());
 
     @Test
-    void opensWhatWasSealedForIt() {
-        assertThat(of(reader, speaker.ikeKey()).open(only(seal.seal(SAID)))).isEqualTo(SAID);
+    void recipientDecryptsAnnouncement() {
+        assertThat(cipherFor(reader, sender.ikeKey()).decrypt(single(cipher.encrypt(PLAINTEXT))))
+                .isEqualTo(PLAINTEXT);
     }
 
     @Test
-    void whoGetsNoSeatReadsNothing() {
+    void nonRecipientCannotDecrypt() {
         var other = IkeKeys.generate(RANDOM);
-        var sealed = only(seal.seal(SAID));
-        assertThat(of(other, speaker.ikeKey(), reader.ikeKey()).open(sealed)).isNull();
-        assertThat(new String(sealed.toArray(), StandardCharsets.ISO_8859_1))
+        var encrypted = single(cipher.encrypt(PLAINTEXT));
+        assertThat(cipherFor(other, sender.ikeKey(), reader.ikeKey()).decrypt(encrypted)).isNull();
+        assertThat(new String(encrypted.toArray(), StandardCharsets.ISO_8859_1))
                 .doesNotContain("grant");
     }
 
     @Test
-    void whoIsRevokedReadsAndSaysNothingFromThenOn() {
+    void revokedNodeCanNeitherReadNorSend() {
         var revoked = IkeKeys.generate(RANDOM);
-        var theirs = of(revoked, speaker.ikeKey());
-        var before = seal.readBy(List.of(reader.ikeKey(), revoked.ikeKey()));
-        assertThat(theirs.open(only(before.seal(SAID)))).isEqualTo(SAID);
+        var peerCipher = cipherFor(revoked, sender.ikeKey());
+        var before = cipher.withRecipients(List.of(reader.ikeKey(), revoked.ikeKey()));
+        assertThat(peerCipher.decrypt(single(before.encrypt(PLAINTEXT)))).isEqualTo(PLAINTEXT);
 
-        var after = before.readBy(List.of(reader.ikeKey()));
-        assertThat(theirs.open(only(after.seal(SAID)))).isNull();
-        assertThat(after.open(only(theirs.seal(SAID)))).isNull();
-        assertThat(of(reader, speaker.ikeKey()).open(only(after.seal(SAID)))).isEqualTo(SAID);
+        var after = before.withRecipients(List.of(reader.ikeKey()));
+        assertThat(peerCipher.decrypt(single(after.encrypt(PLAINTEXT)))).isNull();
+        assertThat(after.decrypt(single(peerCipher.encrypt(PLAINTEXT)))).isNull();
+        assertThat(cipherFor(reader, sender.ikeKey()).decrypt(single(after.encrypt(PLAINTEXT))))
+                .isEqualTo(PLAINTEXT);
     }
 
     @Test
-    void aLargeSiteIsToldInSeveralDatagrams() {
+    void splitsManyRecipientsAcrossDatagrams() {
         var readers = new ArrayList<IkeKeys>();
-        for (int i = 0; i < 2 * LanCipher.SEATS + 1; i++) {
+        for (int i = 0; i < 2 * LanCipher.MAX_RECIPIENTS + 1; i++) {
             readers.add(IkeKeys.generate(RANDOM));
         }
-        var sealed = seal.readBy(readers.stream().map(IkeKeys::ikeKey).toList()).seal(SAID);
+        var encrypted =
+                cipher.withRecipients(readers.stream().map(IkeKeys::ikeKey).toList())
+                        .encrypt(PLAINTEXT);
 
-        assertThat(sealed).hasSize(3);
+        assertThat(encrypted).hasSize(3);
         for (var each : readers) {
-            var theirs = of(each, speaker.ikeKey());
-            assertThat(sealed.stream().map(theirs::open).filter(SAID::equals)).hasSize(1);
+            var peerCipher = cipherFor(each, sender.ikeKey());
+            assertThat(encrypted.stream().map(peerCipher::decrypt).filter(PLAINTEXT::equals))
+                    .hasSize(1);
         }
     }
 
     @Test
-    void aKeyThatIsNoneIsLeftOut() {
-        var unfit = new IkeKey(Bytes.of(new byte[91]));
-        assertThat(of(speaker, unfit, reader.ikeKey()).seal(SAID)).hasSize(1);
-        assertThat(of(speaker, unfit).seal(SAID)).isEmpty();
+    void skipsInvalidRecipientKey() {
+        var invalidKey = new IkeKey(Bytes.of(new byte[91]));
+        assertThat(cipherFor(sender, invalidKey, reader.ikeKey()).encrypt(PLAINTEXT)).hasSize(1);
+        assertThat(cipherFor(sender, invalidKey).encrypt(PLAINTEXT)).isEmpty();
     }
 
     @Test
-    void noChangedBitAndNoCutIsOpened() {
-        byte[] sealed = only(seal.seal(SAID)).toArray();
-        var theirs = of(reader, speaker.ikeKey());
-        for (int bit = 0; bit < sealed.length * 8; bit++) {
-            byte[] changed = sealed.clone();
+    void rejectsModifiedOrTruncatedDatagram() {
+        byte[] encrypted = single(cipher.encrypt(PLAINTEXT)).toArray();
+        var peerCipher = cipherFor(reader, sender.ikeKey());
+        for (int bit = 0; bit < encrypted.length * 8; bit++) {
+            byte[] changed = encrypted.clone();
             changed[bit / 8] ^= (byte) (1 << bit % 8);
-            assertThat(theirs.open(Bytes.of(changed))).as("bit %d", bit).isNull();
+            assertThat(peerCipher.decrypt(Bytes.of(changed))).as("bit %d", bit).isNull();
         }
-        for (int length = 0; length < sealed.length; length++) {
-            assertThat(theirs.open(Bytes.of(Arrays.copyOf(sealed, length)))).isNull();
+        for (int length = 0; length < encrypted.length; length++) {
+            assertThat(peerCipher.decrypt(Bytes.of(Arrays.copyOf(encrypted, length)))).isNull();
         }
     }
 
-    private static Bytes only(List<Bytes> datagrams) {
+    private static Bytes single(List<Bytes> datagrams) {
         assertThat(datagrams).hasSize(1);
         return datagrams.getFirst();
     }
 
-    private static LanCipher of(IkeKeys own, IkeKey... readers) {
-        return LanCipher.of(own.privateKey(), RANDOM).readBy(List.of(readers));
+    private static LanCipher cipherFor(IkeKeys own, IkeKey... readers) {
+        return LanCipher.of(own.privateKey(), RANDOM).withRecipients(List.of(readers));
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/**
- * Tests for the encryption of LAN announcements.
- */
+/** Tests for the encryption of LAN announcements. */
 @NullMarked
 package io.selvedge.driver.lan;
 

@@ -11,11 +11,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * An in-memory fake {@link Driver} for any kind of resource. Tests can inject failures in advance. A failing apply performs half of its additions before it throws, to simulate a partial update of a real host. Thread-safe.
+ * An in-memory fake {@link Driver} for any kind of resource. Tests can inject failures in advance.
+ * A failing apply performs half of its additions before it throws, to simulate a partial update of
+ * a real host. Thread-safe.
  */
 public final class MemoryDriver<R extends Resource> implements Driver<R> {
     private final String name;
-    private final TreeSet<String> standing = new TreeSet<>();
+    private final TreeSet<String> appliedKeys = new TreeSet<>();
     private int failuresLeft;
     private int operations;
 
@@ -30,7 +32,7 @@ public final class MemoryDriver<R extends Resource> implements Driver<R> {
 
     @Override
     public synchronized SortedSet<String> observe() {
-        return Collections.unmodifiableSortedSet(new TreeSet<>(standing));
+        return Collections.unmodifiableSortedSet(new TreeSet<>(appliedKeys));
     }
 
     @Override
@@ -38,34 +40,28 @@ public final class MemoryDriver<R extends Resource> implements Driver<R> {
         int additions = diff.add().size();
         boolean fails = failuresLeft > 0;
         for (var planned : diff.add().subList(0, fails ? additions / 2 : additions)) {
-            standing.add(planned.resource().key());
+            appliedKeys.add(planned.resource().key());
             operations++;
         }
         if (fails) {
             failuresLeft--;
             throw new IOException(name + ": injected failure; apply again");
         }
-        standing.removeAll(diff.remove());
+        appliedKeys.removeAll(diff.remove());
         operations += diff.remove().size();
     }
 
-    /**
-     * Makes the next {@code times} calls of {@link #apply} fail halfway.
-     */
+    /** Makes the next {@code times} calls of {@link #apply} fail halfway. */
     public synchronized void failNext(int times) {
         failuresLeft = times;
     }
 
-    /**
-     * Removes a resource, as another program might.
-     */
+    /** Removes a resource, as another program might. */
     public synchronized void drift(String key) {
-        standing.remove(key);
+        appliedKeys.remove(key);
     }
 
-    /**
-     * Returns the total number of resources added and removed so far.
-     */
+    /** Returns the total number of resources added and removed so far. */
     public synchronized int operations() {
         return operations;
     }

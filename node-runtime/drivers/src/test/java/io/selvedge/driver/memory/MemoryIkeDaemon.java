@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fake IKE daemon that negotiates by calling the peer's daemon object directly.
- * <p>As with the real daemon, each end must have loaded its own key and a connection to the other end, and the CHILD_SA covers the intersection of both ends' traffic selectors. The handshake is instantaneous. The daemon outlives the backends that use it.
+ *
+ * <p>As with the real daemon, each end must have loaded its own key and a connection to the other
+ * end, and the CHILD_SA covers the intersection of both ends' traffic selectors. The handshake is
+ * instantaneous. The daemon outlives the backends that use it.
  */
 public final class MemoryIkeDaemon {
     private static final IpAddress UNKNOWN = IpAddress.parse("0.0.0.0");
@@ -36,7 +39,7 @@ public final class MemoryIkeDaemon {
     private final TreeSet<IkeKey> keys = new TreeSet<>();
     private final LinkedHashMap<String, Connection> connections = new LinkedHashMap<>();
     private final TreeSet<String> foreign = new TreeSet<>();
-    private final TreeMap<Long, Sa> associations = new TreeMap<>();
+    private final TreeMap<Long, Sa> ikeSas = new TreeMap<>();
     private final List<Runnable> listeners = new ArrayList<>();
     private long lastId;
 
@@ -46,9 +49,7 @@ public final class MemoryIkeDaemon {
         this.clock = clock;
     }
 
-    /**
-     * One end of an IKE SA. The peer's daemon has a separate instance for the other end.
-     */
+    /** One end of an IKE SA. The peer's daemon has a separate instance for the other end. */
     private static final class Sa {
         private final long id;
         private final Connection connection;
@@ -56,9 +57,7 @@ public final class MemoryIkeDaemon {
         private @Nullable Instant established;
         private @Nullable Sa peer;
 
-        /**
-         * The id of the second (transit) CHILD_SA, or 0 if there is no such CHILD_SA.
-         */
+        /** The id of the second (transit) CHILD_SA, or 0 if there is no such CHILD_SA. */
         private long transit;
 
         private SortedSet<Cidr> local = Collections.emptySortedSet();
@@ -70,7 +69,7 @@ public final class MemoryIkeDaemon {
             this.initiator = initiator;
         }
 
-        boolean carries() {
+        boolean hasChildSa() {
             return !local.isEmpty() && !remote.isEmpty();
         }
     }
@@ -87,9 +86,7 @@ public final class MemoryIkeDaemon {
         return List.copyOf(foreign);
     }
 
-    /**
-     * Loads a connection that Selvedge does not manage.
-     */
+    /** Loads a connection that Selvedge does not manage. */
     public void loadForeign(String name) {
         foreign.add(name);
     }
@@ -101,28 +98,29 @@ public final class MemoryIkeDaemon {
         keys.clear();
         connections.clear();
         foreign.clear();
-        associations.values().forEach(MemoryIkeDaemon::orphan);
-        associations.clear();
-        changed();
+        ikeSas.values().forEach(MemoryIkeDaemon::detachFromPeer);
+        ikeSas.clear();
+        notifyListeners();
     }
 
     void onChange(Runnable listener) {
         listeners.add(listener);
     }
 
-    private void changed() {
+    private void notifyListeners() {
         List.copyOf(listeners).forEach(Runnable::run);
     }
 
-    List<IkeSa> associations() {
-        return associations.values().stream().map(this::view).toList();
+    List<IkeSa> ikeSas() {
+        return ikeSas.values().stream().map(this::toIkeSa).toList();
     }
 
     /**
-     * Initiates an IKE SA for the connection unless a usable or connecting IKE SA exists. An established IKE SA whose CHILD_SA does not cover all selectors of the connection is replaced.
+     * Initiates an IKE SA for the connection unless a usable or connecting IKE SA exists. An
+     * established IKE SA whose CHILD_SA does not cover all selectors of the connection is replaced.
      */
     void initiate(Connection connection) {
-        for (var sa : List.copyOf(associations.values())) {
+        for (var sa : List.copyOf(ikeSas.values())) {
             if (sa.connection.name().equals(connection.name())) {
                 if (connection.accepts(sa.local, sa.remote) || sa.established == null) {
                     return;
@@ -132,70 +130,75 @@ public final class MemoryIkeDaemon {
         }
         if (!connection.remoteAddresses().isEmpty()) {
             var sa = new Sa(++lastId, connection, true);
-            associations.put(sa.id, sa);
+            ikeSas.put(sa.id, sa);
             attempt(sa);
         }
     }
 
     void widen(Connection connection) {
-        renew(sa -> sa.connection.equals(connection) && sa.transit == 0);
+        renewTransitChildSa(sa -> sa.connection.equals(connection) && sa.transit == 0);
     }
 
     void rekey(long child) {
-        renew(sa -> sa.transit == child);
+        renewTransitChildSa(sa -> sa.transit == child);
     }
 
-    private void renew(Predicate<Sa> which) {
-        for (var sa : associations.values().stream().filter(which).toList()) {
-            var remote = network.reach(node, sa.connection.remoteId());
+    private void renewTransitChildSa(Predicate<Sa> filter) {
+        for (var sa : ikeSas.values().stream().filter(filter).toList()) {
+            var remote = network.reachableDaemon(node, sa.connection.remoteId());
             var peer = sa.peer;
             if (remote != null && peer != null) {
                 sa.transit = ++lastId;
                 peer.transit = ++remote.lastId;
-                changed();
-                remote.changed();
+                notifyListeners();
+                remote.notifyListeners();
             }
         }
     }
 
     void retry() {
-        List.copyOf(associations.values()).stream()
+        List.copyOf(ikeSas.values()).stream()
                 .filter(sa -> sa.established == null)
                 .forEach(this::attempt);
     }
 
     private void attempt(Sa sa) {
-        var remote = network.reach(node, sa.connection.remoteId());
+        var remote = network.reachableDaemon(node, sa.connection.remoteId());
         if (remote == null) {
             return;
         }
         var peer = keys.contains(sa.connection.localKey()) ? remote.accept(sa.connection) : null;
         if (peer == null) {
-            associations.remove(sa.id);
-            changed();
+            ikeSas.remove(sa.id);
+            notifyListeners();
             return;
         }
         sa.established = clock.instant();
         sa.peer = peer;
         peer.peer = sa;
-        sa.local = Cidr.common(sa.connection.localSelectors(), peer.connection.remoteSelectors());
-        sa.remote = Cidr.common(sa.connection.remoteSelectors(), peer.connection.localSelectors());
+        sa.local =
+                Cidr.intersection(
+                        sa.connection.localSelectors(), peer.connection.remoteSelectors());
+        sa.remote =
+                Cidr.intersection(
+                        sa.connection.remoteSelectors(), peer.connection.localSelectors());
         peer.local = sa.remote;
         peer.remote = sa.local;
-        remote.associations.put(peer.id, peer);
-        changed();
-        remote.changed();
+        remote.ikeSas.put(peer.id, peer);
+        notifyListeners();
+        remote.notifyListeners();
     }
 
     /**
-     * Returns the responder's end of an IKE SA for the initiator's connection, or null if authentication fails.
+     * Returns the responder's end of an IKE SA for the initiator's connection, or null if
+     * authentication fails.
      */
-    private @Nullable Sa accept(Connection theirs) {
+    private @Nullable Sa accept(Connection initiatorConnection) {
         for (var own : connections.values()) {
-            if (own.localId().equals(theirs.remoteId())
-                    && own.remoteId().equals(theirs.localId())
-                    && own.localKey().equals(theirs.remoteKey())
-                    && own.remoteKey().equals(theirs.localKey())
+            if (own.localId().equals(initiatorConnection.remoteId())
+                    && own.remoteId().equals(initiatorConnection.localId())
+                    && own.localKey().equals(initiatorConnection.remoteKey())
+                    && own.remoteKey().equals(initiatorConnection.localKey())
                     && keys.contains(own.localKey())) {
                 var sa = new Sa(++lastId, own, false);
                 sa.established = clock.instant();
@@ -206,23 +209,24 @@ public final class MemoryIkeDaemon {
     }
 
     /**
-     * Forcibly deletes an IKE SA. The local end is removed immediately, and the peer's end is removed only if the peer is reachable.
+     * Forcibly deletes an IKE SA. The local end is removed immediately, and the peer's end is
+     * removed only if the peer is reachable.
      */
     void terminate(long id) {
-        var sa = associations.remove(id);
+        var sa = ikeSas.remove(id);
         if (sa == null) {
             return;
         }
-        var remote = network.reach(node, sa.connection.remoteId());
+        var remote = network.reachableDaemon(node, sa.connection.remoteId());
         var peer = sa.peer;
-        orphan(sa);
-        if (remote != null && peer != null && remote.associations.remove(peer.id) != null) {
-            remote.changed();
+        detachFromPeer(sa);
+        if (remote != null && peer != null && remote.ikeSas.remove(peer.id) != null) {
+            remote.notifyListeners();
         }
-        changed();
+        notifyListeners();
     }
 
-    private static void orphan(Sa sa) {
+    private static void detachFromPeer(Sa sa) {
         var peer = sa.peer;
         sa.peer = null;
         if (peer != null) {
@@ -230,7 +234,7 @@ public final class MemoryIkeDaemon {
         }
     }
 
-    private IkeSa view(Sa sa) {
+    private IkeSa toIkeSa(Sa sa) {
         var established = sa.established;
         var addresses = sa.connection.remoteAddresses();
         var child =
@@ -260,6 +264,6 @@ public final class MemoryIkeDaemon {
                 established == null
                         ? Duration.ZERO
                         : Duration.between(established, clock.instant()),
-                sa.carries() ? children : List.of());
+                sa.hasChildSa() ? children : List.of());
     }
 }

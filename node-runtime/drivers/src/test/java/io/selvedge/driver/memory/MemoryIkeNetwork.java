@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake network that contains the IKE daemons of several nodes and tracks which nodes can reach each other. Not thread-safe.
+ * A fake network that contains the IKE daemons of several nodes and tracks which nodes can reach
+ * each other. Not thread-safe.
  */
 public final class MemoryIkeNetwork {
     private final InstantSource clock;
@@ -20,9 +21,7 @@ public final class MemoryIkeNetwork {
         this.clock = clock;
     }
 
-    /**
-     * Returns the daemon of the node, creating the daemon on first use.
-     */
+    /** Returns the daemon of the node, creating the daemon on first use. */
     public MemoryIkeDaemon daemon(String node) {
         return daemons.computeIfAbsent(node, name -> new MemoryIkeDaemon(name, this, clock));
     }
@@ -31,18 +30,14 @@ public final class MemoryIkeNetwork {
         cuts.add(Set.of(node, other));
     }
 
-    /**
-     * Restores all cut links and retries the IKE SAs that are still connecting.
-     */
+    /** Restores all cut links and retries the IKE SAs that are still connecting. */
     public void heal() {
         cuts.clear();
         daemons.values().forEach(MemoryIkeDaemon::retry);
     }
 
-    /**
-     * Returns the daemon of the peer, or null if the node cannot reach the peer.
-     */
-    @Nullable MemoryIkeDaemon reach(String node, String peer) {
+    /** Returns the daemon of the peer, or null if the node cannot reach the peer. */
+    @Nullable MemoryIkeDaemon reachableDaemon(String node, String peer) {
         return node.equals(peer) || cuts.contains(Set.of(node, peer)) ? null : daemons.get(peer);
     }
 }

@@ -15,9 +15,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * A fake {@link IpsecBackend} that uses a {@link MemoryIkeDaemon}. Not thread-safe.
- */
+/** A fake {@link IpsecBackend} that uses a {@link MemoryIkeDaemon}. Not thread-safe. */
 public final class MemoryIpsec implements IpsecBackend {
     private final MemoryIkeDaemon daemon;
     private final Set<IkeKey> keys;
@@ -47,20 +45,20 @@ public final class MemoryIpsec implements IpsecBackend {
 
     @Override
     public void apply(Diff<IpsecResource> diff) throws IOException {
-        var refused = new ArrayList<String>();
+        var rejected = new ArrayList<String>();
         for (var planned : diff.add()) {
             switch (planned.resource()) {
                 case IpsecResource.OwnKey(var key) -> {
                     if (keys.contains(key)) {
                         daemon.keys().add(key);
                     } else {
-                        refused.add(planned.resource().key() + ": no such private key");
+                        rejected.add(planned.resource().key() + ": no such private key");
                     }
                 }
                 case IpsecResource.Connection connection -> {
                     if (connection.localSelectors().isEmpty()
                             || connection.remoteSelectors().isEmpty()) {
-                        refused.add(connection.key() + ": no traffic selectors");
+                        rejected.add(connection.key() + ": no traffic selectors");
                     } else {
                         daemon.connections().put(connection.name(), connection);
                     }
@@ -71,14 +69,14 @@ public final class MemoryIpsec implements IpsecBackend {
             daemon.keys().removeIf(own -> new IpsecResource.OwnKey(own).key().equals(key));
             daemon.connections().values().removeIf(connection -> connection.key().equals(key));
         }
-        if (!refused.isEmpty()) {
-            throw new IOException("the IKE daemon rejected: " + String.join("; ", refused));
+        if (!rejected.isEmpty()) {
+            throw new IOException("the IKE daemon rejected: " + String.join("; ", rejected));
         }
     }
 
     @Override
-    public List<IkeSa> associations() {
-        return daemon.associations();
+    public List<IkeSa> listSas() {
+        return daemon.ikeSas();
     }
 
     @Override
@@ -90,7 +88,7 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
-    public void widen(IpsecResource.Connection connection) {
+    public void initiateTransit(IpsecResource.Connection connection) {
         daemon.widen(connection);
     }
 
@@ -109,9 +107,7 @@ public final class MemoryIpsec implements IpsecBackend {
         daemon.onChange(listener);
     }
 
-    /**
-     * Never calls the listener, because the fake daemon is always available.
-     */
+    /** Never calls the listener, because the fake daemon is always available. */
     @Override
-    public void onReturn(Runnable listener) {}
+    public void onReconnect(Runnable listener) {}
 }

@@ -47,12 +47,12 @@ class MemoryIpsecTest extends IpsecBackendContract {
     }
 
     @Override
-    protected void cut() {
+    protected void cutLink() {
         network.cut("left", "right");
     }
 
     @Override
-    protected void heal() {
+    protected void restoreLink() {
         network.heal();
     }
 

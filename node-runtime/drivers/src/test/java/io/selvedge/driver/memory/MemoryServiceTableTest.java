@@ -5,9 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
 
-/**
- * Runs the service table contract against the in-memory fake.
- */
+/** Runs the service table contract against the in-memory fake. */
 class MemoryServiceTableTest extends ServiceTableContract {
     private final MemoryServiceTable table = new MemoryServiceTable();
 

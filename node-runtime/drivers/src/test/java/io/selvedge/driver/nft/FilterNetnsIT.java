@@ -35,13 +35,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the effect of the nftables filter on real packets. The node reaches a pod through cni0, a peer (its fabric address and two pods) through ipsec0, and the underlay through eth0. All three devices are veths in this test.
+ * Tests the effect of the nftables filter on real packets. The node reaches a pod through cni0, a
+ * peer (its fabric address and two pods) through ipsec0, and the underlay through eth0. All three
+ * devices are veths in this test.
  */
 @Tag("kernel")
 class FilterNetnsIT {
-    private static final FilterResource.Pair THERE =
+    private static final FilterResource.Pair OUTBOUND_PAIR =
             NftContract.pair("10.244.1.0/24", "10.244.2.0/24");
-    private static final FilterResource.Pair BACK =
+    private static final FilterResource.Pair INBOUND_PAIR =
             NftContract.pair("10.244.2.0/24", "10.244.1.0/24");
 
     private final NetworkNamespace node = NetworkNamespace.create("machine-f");
@@ -51,7 +53,7 @@ class FilterNetnsIT {
     @TempDir private Path state;
 
     @BeforeEach
-    void build() throws IOException {
+    void setUp() throws IOException {
         for (var each : List.of(node, pod, peer, underlay)) {
             each.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0");
         }
@@ -59,7 +61,7 @@ class FilterNetnsIT {
         NetworkNamespace.wire(node, "ipsec0", peer, "ipsec0");
         NetworkNamespace.wire(node, "eth0", underlay, "eth0");
         node.exec("sysctl -q -w net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");
-        batch(
+        runIp(
                 node,
                 "link add selvedge0 type bridge",
                 "link set selvedge0 up",
@@ -73,13 +75,13 @@ class FilterNetnsIT {
                 "route add 10.244.0.0/16 via 100.71.0.12 dev ipsec0 onlink src 10.244.1.1",
                 "address add fd44:ffff::1/64 dev ipsec0 nodad",
                 "route add fd44::/48 via fd44:ffff::2");
-        batch(
+        runIp(
                 pod,
                 "address add 10.244.1.10/24 dev eth0",
                 "address add fd44:0:0:1::10/64 dev eth0 nodad",
                 "route add default via 10.244.1.1",
                 "-6 route add default via fd44:0:0:1::1");
-        batch(
+        runIp(
                 peer,
                 "address add 100.71.0.12/32 dev lo",
                 "address add 10.244.2.10/32 dev lo",
@@ -90,12 +92,12 @@ class FilterNetnsIT {
                 "route add 100.71.0.11 dev ipsec0 src 100.71.0.12",
                 "route add 10.244.1.0/24 via 100.71.0.11 dev ipsec0 onlink src 10.244.2.10",
                 "route add fd44:0:0:1::/64 via fd44:ffff::1");
-        batch(
+        runIp(
                 underlay,
                 "address add 192.0.2.2/24 dev eth0",
                 "address add 10.244.2.77/32 dev lo",
                 "route add 10.244.1.0/24 via 192.0.2.1");
-        plan(standard());
+        applyPlan(defaultResources());
     }
 
     @AfterEach
@@ -104,75 +106,74 @@ class FilterNetnsIT {
     }
 
     @Test
-    void aPairPassesBothWaysAndAStrangerNeither() throws IOException {
+    void passesAllowedPairAndDropsOthersInBothDirections() throws IOException {
         assertThat(pings(pod, "10.244.2.10")).isTrue();
         assertThat(pings(peer, "-I 10.244.2.10 10.244.1.10")).isTrue();
         assertThat(pings(pod, "fd44:0:0:2::10")).isTrue();
         assertThat(dropped("pair_dropped")).isZero();
 
-        var standing = driver().observe();
+        var observedBefore = driver().observe();
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(pings(peer, "-I 10.244.3.10 10.244.1.10")).isFalse();
         assertThat(pings(pod, "fd44:0:0:3::10")).isFalse();
-        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(standing);
+        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(observedBefore);
         assertThat(dropped("pair_dropped")).isEqualTo(3);
-        assertThat(driver().strangers())
+        assertThat(driver().deniedPairs())
                 .as("dropped packets by source and destination")
                 .containsOnly(
-                        entry(strangers("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(1, 84)),
-                        entry(strangers("10.244.3.0/24", "10.244.1.0/24"), new NftCounter(1, 84)),
+                        entry(deniedPair("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(1, 84)),
+                        entry(deniedPair("10.244.3.0/24", "10.244.1.0/24"), new NftCounter(1, 84)),
                         entry(
-                                strangers("fd44:0:0:1::/64", "fd44:0:0:3::/64"),
+                                deniedPair("fd44:0:0:1::/64", "fd44:0:0:3::/64"),
                                 new NftCounter(1, 104)));
     }
 
     @Test
-    void whatWasCountedGoesOnInAFilterThatIsMadeAnew() throws IOException {
+    void keepsCountersWhenFilterIsRebuilt() throws IOException {
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(pings(pod, "fd44:0:0:3::10")).isFalse();
-        var counted = driver().strangers();
+        var counted = driver().deniedPairs();
         node.exec("nft flush chain inet selvedge judge");
-        plan(standard());
-        assertThat(driver().strangers()).hasSize(2).isEqualTo(counted);
+        applyPlan(defaultResources());
+        assertThat(driver().deniedPairs()).hasSize(2).isEqualTo(counted);
         assertThat(pings(pod, "10.244.3.10")).isFalse();
-        assertThat(driver().strangers())
-                .containsEntry(strangers("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(2, 168));
+        assertThat(driver().deniedPairs())
+                .containsEntry(
+                        deniedPair("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(2, 168));
         assertThat(dropped("pair_dropped")).isEqualTo(3);
     }
 
-    /**
-     * A scan of all pod addresses quickly fills the set of denied pairs.
-     */
+    /** A scan of all pod addresses quickly fills the set of denied pairs. */
     @Test
-    void strangersBeyondThoseThatAreToldApartAreDroppedAllTheSame() throws IOException {
+    void dropsDeniedPacketsWhenDeniedPairSetIsFull() throws IOException {
         var tried =
-                IntStream.range(0, DeniedPair.COUNTED_MAX)
+                IntStream.range(0, DeniedPair.MAX_COUNTED)
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
         node.exec("nft -f -", "add element inet selvedge denied4 { %s }\n".formatted(tried));
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(dropped("pair_dropped")).isEqualTo(1);
-        assertThat(driver().strangers()).isEmpty();
+        assertThat(driver().deniedPairs()).isEmpty();
     }
 
-    private static DeniedPair strangers(String from, String to) {
+    private static DeniedPair deniedPair(String from, String to) {
         return new DeniedPair(Cidr.parse(from), Cidr.parse(to));
     }
 
     @Test
-    void aPairThatGoesStopsItsConnectionsAtOnce() throws IOException {
+    void removingPairBlocksExistingConnections() throws IOException {
         assertThat(pings(pod, "-e 77 10.244.2.10")).isTrue();
         assertThat(node.exec("conntrack -L -p icmp")).contains("dst=10.244.2.10");
-        var less = standard();
-        less.removeAll(List.of(THERE, BACK));
-        plan(less);
+        var withoutPair = defaultResources();
+        withoutPair.removeAll(List.of(OUTBOUND_PAIR, INBOUND_PAIR));
+        applyPlan(withoutPair);
         assertThat(pings(pod, "-e 77 10.244.2.10")).isFalse();
-        plan(standard());
+        applyPlan(defaultResources());
         assertThat(pings(pod, "-e 77 10.244.2.10")).isTrue();
     }
 
     @Test
-    void ownPodsReachTheirNodeInTheirOwnPrefixOnly() throws IOException {
+    void localPodsReachNodeOnlyWithinPodCidr() throws IOException {
         assertThat(pings(pod, "10.244.1.1")).isTrue();
         assertThat(pings(node, "10.244.1.10")).isTrue();
         assertThat(pings(pod, "fd44:0:0:1::1")).isTrue();
@@ -181,7 +182,7 @@ class FilterNetnsIT {
     }
 
     @Test
-    void betweenFabricAddressesOnlyControlClusterAndEchoPass() throws IOException {
+    void allowsOnlyControlPortsAndPingBetweenFabricAddresses() throws IOException {
         assertThat(pings(node, "-I 100.71.0.11 100.71.0.12")).isTrue();
         assertThat(pings(peer, "-I 100.71.0.12 100.71.0.11")).isTrue();
         assertThat(connects(peer, "tcp", "100.71.0.11", 2551)).isTrue();
@@ -205,19 +206,19 @@ class FilterNetnsIT {
         "7946, fd71::12, fd71::13, fd71::11",
         "7948, 100.71.0.12, 100.71.0.13, 100.71.0.11"
     })
-    void whoFloodsIsCutOffAndNobodyElse(int port, String flooder, String other, String to)
+    void rateLimitsOnlyFloodingSender(int port, String flooder, String other, String to)
             throws IOException {
         var limit = port == 7946 ? FloodLimits.NFT_GOSSIP : FloodLimits.NFT_REPORTS;
-        var planned = standard();
+        var planned = defaultResources();
         planned.add(new FilterResource.Fabric(Cidr.parse("fd71::/64")));
-        plan(planned);
-        batch(node, "address add fd71::11/128 dev selvedge0 nodad");
-        batch(
+        applyPlan(planned);
+        runIp(node, "address add fd71::11/128 dev selvedge0 nodad");
+        runIp(
                 peer,
                 "address add 100.71.0.13/32 dev lo",
                 "address add fd71::12/128 dev lo",
                 "address add fd71::13/128 dev lo");
-        var standing = driver().observe();
+        var observedBefore = driver().observe();
 
         int sent = 2 * limit.burst() + 1_000;
         send(flooder, to, port, sent);
@@ -226,62 +227,66 @@ class FilterNetnsIT {
         assertThat(node.exec("nft list set inet selvedge flooders" + (to.contains(":") ? 6 : 4)))
                 .contains(flooder + " counter packets " + dropped);
         send(other, to, port, limit.burst() / 2);
-        assertThat(dropped("flood_dropped")).as("packets from the other sender are not dropped").isEqualTo(dropped);
+        assertThat(dropped("flood_dropped"))
+                .as("packets from the other sender are not dropped")
+                .isEqualTo(dropped);
         assertThat(dropped("pair_dropped")).isZero();
-        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(standing);
+        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(observedBefore);
     }
 
     @Test
-    void theTunnelOfWhoGoesOnFloodingIsSlowedUntilItIsCalm() {
-        var brake = new TunnelPolicer(node.commands());
-        for (int look = 0; look < 2; look++) {
+    void policesTunnelOfPersistentFlooderUntilFloodStops() {
+        var policer = new TunnelPolicer(node.commands());
+        for (int round = 0; round < 2; round++) {
             assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
             send("100.71.0.12", "100.71.0.11", 7946, 3_000);
-            brake.look(busyTunnels(look), look * TunnelPolicer.LOOK_MILLIS);
+            policer.check(busyTunnels(round), round * TunnelPolicer.CHECK_INTERVAL_MILLIS);
         }
-        assertThat(brakedAfter("BBBB"))
+        assertThat(floodTunnelAndCountDrops("BBBB"))
                 .as("a busy but well-behaved tunnel from the same NAT address")
                 .isZero();
-        assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
-        assertThat(brakedAfter("AAAA"))
+        assertThat(policer.throttledNodes()).containsExactly(IpAddress.parse("100.71.0.12"));
+        assertThat(floodTunnelAndCountDrops("AAAA"))
                 .isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
-        brake.look(busyTunnels(3), TunnelPolicer.CALM_MILLIS);
+        policer.check(busyTunnels(3), TunnelPolicer.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);
         node.exec("nft flush set inet selvedge gossip4"); // as after some time at the policed rate
         send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
-        brake.look(busyTunnels(3), 2 * TunnelPolicer.CALM_MILLIS);
+        policer.check(busyTunnels(3), 2 * TunnelPolicer.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("the flood continues at the policed rate")
                 .contains(TunnelPolicer.TABLE);
-        brake.look(busyTunnels(4), 4 * TunnelPolicer.CALM_MILLIS);
+        policer.check(busyTunnels(4), 4 * TunnelPolicer.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
 
-        brake.slow(IpAddress.parse("100.71.0.13"));
-        brake.look(busyTunnels(4), 5 * TunnelPolicer.CALM_MILLIS);
-        assertThat(brakedAfter("BBBB")).as("a tunnel that the node agent asked to police").isPositive();
+        policer.throttle(IpAddress.parse("100.71.0.13"));
+        policer.check(busyTunnels(4), 5 * TunnelPolicer.COOLDOWN_MILLIS);
+        assertThat(floodTunnelAndCountDrops("BBBB"))
+                .as("a tunnel that the node agent asked to police")
+                .isPositive();
     }
 
     @Test
-    void soIsThatOfWhoFloodsWithEchoes() throws IOException {
-        var brake = new TunnelPolicer(node.commands());
+    void policesTunnelOfPingFlooder() throws IOException {
+        var policer = new TunnelPolicer(node.commands());
         var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
-        brake.look(busyTunnels(0), 0);
+        policer.check(busyTunnels(0), 0);
         node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
         assertThat(dropped("flood_dropped")).as("echo replies are not a flood").isZero();
         peer.exec("bash", echoes.formatted(5_000));
-        brake.look(busyTunnels(1), TunnelPolicer.LOOK_MILLIS);
-        assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
+        policer.check(busyTunnels(1), TunnelPolicer.CHECK_INTERVAL_MILLIS);
+        assertThat(policer.throttledNodes()).containsExactly(IpAddress.parse("100.71.0.12"));
 
         node.exec("nft flush set inet selvedge others4");
         peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
-        brake.look(busyTunnels(1), 2 * TunnelPolicer.CALM_MILLIS);
-        assertThat(brake.slowed()).as("the flood continues").isNotEmpty();
-        brake.look(busyTunnels(1), 4 * TunnelPolicer.CALM_MILLIS);
-        assertThat(brake.slowed()).isEmpty();
+        policer.check(busyTunnels(1), 2 * TunnelPolicer.COOLDOWN_MILLIS);
+        assertThat(policer.throttledNodes()).as("the flood continues").isNotEmpty();
+        policer.check(busyTunnels(1), 4 * TunnelPolicer.COOLDOWN_MILLIS);
+        assertThat(policer.throttledNodes()).isEmpty();
     }
 
-    private static Supplier<Map<IpAddress, List<IkeSa.Child>>> busyTunnels(int look) {
+    private static Supplier<Map<IpAddress, List<IkeSa.Child>>> busyTunnels(int round) {
         Function<String, List<IkeSa.Child>> child =
                 spi ->
                         List.of(
@@ -291,7 +296,7 @@ class FilterNetnsIT {
                                         new TreeSet<>(),
                                         spi,
                                         "",
-                                        3_000L * look,
+                                        3_000L * round,
                                         0));
         return () ->
                 Map.of(
@@ -301,7 +306,7 @@ class FilterNetnsIT {
                         child.apply("42424242"));
     }
 
-    private long brakedAfter(String spi) {
+    private long floodTunnelAndCountDrops(String spi) {
         underlay.exec(
                 "bash",
                 "for ((i = 0; i < 3000; i++)); do printf "
@@ -312,9 +317,7 @@ class FilterNetnsIT {
                         .replaceFirst("(?s).*?counter packets (\\d+).*", "$1"));
     }
 
-    /**
-     * Sends UDP datagrams from the peer as fast as possible, ignoring ICMP errors.
-     */
+    /** Sends UDP datagrams from the peer as fast as possible, ignoring ICMP errors. */
     private void send(String from, String to, int port, int datagrams) {
         var via = to.contains(":") ? "via fd44:ffff::1" : "";
         peer.exec(
@@ -336,13 +339,13 @@ class FilterNetnsIT {
     }
 
     @Test
-    void theHostReachesItsOwnFabricAddress() {
+    void hostReachesOwnFabricAddress() {
         assertThat(pings(node, "100.71.0.11")).isTrue();
         assertThat(connects(node, "tcp", "100.71.0.11", 22)).isTrue();
     }
 
     @Test
-    void clearTextFromTheUnderlayIsNeverBelieved() throws IOException {
+    void dropsCleartextPodTrafficFromUnderlay() throws IOException {
         assertThat(pings(underlay, "-I 10.244.2.77 10.244.1.10")).isFalse();
         assertThat(pings(underlay, "-I 192.0.2.2 10.244.1.10")).isFalse();
         assertThat(dropped("spoof_dropped")).isEqualTo(2);
@@ -350,7 +353,7 @@ class FilterNetnsIT {
     }
 
     @Test
-    void nobodyClaimsWhatIsNotHis() throws IOException {
+    void dropsSpoofedSourceAddresses() throws IOException {
         pod.exec("ip address add 100.71.0.99/32 dev eth0");
         assertThat(pings(pod, "-I 100.71.0.99 100.71.0.12")).isFalse();
         peer.exec("ip address add 10.244.1.66/32 dev lo");
@@ -359,8 +362,8 @@ class FilterNetnsIT {
     }
 
     @Test
-    void withoutATunnelNothingProtectedLeavesByTheUnderlay() throws IOException {
-        count(underlay, "10.244.0.0/16, 100.71.0.0/16");
+    void doesNotLeakToUnderlayWithoutTunnel() throws IOException {
+        countIncoming(underlay, "10.244.0.0/16, 100.71.0.0/16");
         node.exec("ip route del 10.244.0.0/16 dev ipsec0");
         node.exec("ip route del 100.71.0.12 dev ipsec0");
         assertThat(pings(pod, "10.244.2.10")).isFalse();
@@ -371,7 +374,7 @@ class FilterNetnsIT {
     }
 
     @Test
-    void ownPodsReachTheOutsideMasqueraded() throws IOException {
+    void masqueradesPodTrafficToExternalHosts() throws IOException {
         underlay.exec("ip route del 10.244.1.0/24");
         assertThat(pings(pod, "192.0.2.2")).isTrue();
         assertThat(connects(pod, "tcp", "192.0.2.2", 22)).isTrue();
@@ -380,7 +383,7 @@ class FilterNetnsIT {
     }
 
     @Test
-    void aServiceAddressThatNothingTranslatedIsDropped() throws IOException {
+    void dropsUntranslatedServiceAddress() throws IOException {
         assertThat(pings(pod, "10.96.0.1")).isFalse();
         assertThat(pings(node, "10.96.0.1")).isFalse();
         assertThat(dropped("service_dropped")).isEqualTo(2);
@@ -402,15 +405,15 @@ class FilterNetnsIT {
     }
 
     @Test
-    void aRelayPassesPairsFromTunnelToTunnelOnly() throws IOException {
-        var relayed = standard();
+    void relayForwardsOnlyAllowedPairsBetweenTunnels() throws IOException {
+        var relayed = defaultResources();
         relayed.add(NftContract.pair("10.244.2.0/24", "10.244.5.0/24"));
         relayed.add(NftContract.pair("10.244.5.0/24", "10.244.2.0/24"));
-        plan(relayed);
+        applyPlan(relayed);
         node.exec("sysctl -q -w net.ipv4.conf.all.send_redirects=0");
         node.exec("sysctl -q -w net.ipv4.conf.ipsec0.send_redirects=0");
         peer.exec("ip route add 10.244.5.0/24 via 100.71.0.11 dev ipsec0 onlink");
-        count(peer, "10.244.5.5");
+        countIncoming(peer, "10.244.5.5");
         assertThat(pings(peer, "-I 10.244.2.10 10.244.5.5")).isFalse();
         assertThat(peer.exec("nft list table ip seen")).contains("packets 1 bytes 84");
         assertThat(pings(peer, "-I 10.244.3.10 10.244.5.5")).isFalse();
@@ -418,7 +421,7 @@ class FilterNetnsIT {
         assertThat(dropped("pair_dropped")).isEqualTo(1);
     }
 
-    private static List<FilterResource> standard() {
+    private static List<FilterResource> defaultResources() {
         return new ArrayList<>(
                 List.of(
                         NftContract.SKELETON,
@@ -432,11 +435,11 @@ class FilterNetnsIT {
                         NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:1::/64"),
                         NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:2::/64"),
                         NftContract.pair("fd44:0:0:2::/64", "fd44:0:0:1::/64"),
-                        THERE,
-                        BACK));
+                        OUTBOUND_PAIR,
+                        INBOUND_PAIR));
     }
 
-    private void plan(List<FilterResource> resources) throws IOException {
+    private void applyPlan(List<FilterResource> resources) throws IOException {
         var desired = new TreeMap<String, Planned<FilterResource>>();
         var reason = new Reason("required by a test", List.of());
         resources.forEach(each -> desired.put(each.key(), new Planned<>(each, reason)));
@@ -453,17 +456,15 @@ class FilterNetnsIT {
         return driver().read().getOrDefault(counter, new NftCounter(-1, -1)).packets();
     }
 
-    private static void batch(NetworkNamespace namespace, String... lines) {
+    private static void runIp(NetworkNamespace namespace, String... lines) {
         for (var line : lines) {
             namespace.exec("ip " + line);
         }
     }
 
-    /**
-     * Installs a counter for incoming packets that are destined for the given addresses.
-     */
-    private static void count(NetworkNamespace where, String addresses) {
-        where.exec(
+    /** Installs a counter for incoming packets that are destined for the given addresses. */
+    private static void countIncoming(NetworkNamespace namespace, String addresses) {
+        namespace.exec(
                 "nft -f -",
                 """
                 table ip seen {
@@ -481,7 +482,8 @@ class FilterNetnsIT {
     }
 
     /**
-     * Returns whether packets pass in both directions. No process listens on the port, so "connection refused" is the sign of success.
+     * Returns whether packets pass in both directions. No process listens on the port, so
+     * "connection refused" is the sign of success.
      */
     private static boolean connects(
             NetworkNamespace from, String protocol, String address, int port) {

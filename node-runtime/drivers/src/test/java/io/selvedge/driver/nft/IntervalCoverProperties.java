@@ -18,52 +18,55 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * Property tests for {@link IntervalCover}. Prefixes are generated from only 16 addresses, so that every kind of overlap occurs.
+ * Property tests for {@link IntervalCover}. Prefixes are generated from only 16 addresses, so that
+ * every kind of overlap occurs.
  */
 class IntervalCoverProperties {
     @Property
-    void whatStandsNeverOverlapsAndMatchesTheSame(@ForAll("planned") Set<Element> planned) {
+    void installedElementsAreDisjointAndMatchSamePackets(
+            @ForAll("planned") Set<FilterElement> planned) {
         var cover = IntervalCover.of(planned);
-        var standing = List.copyOf(cover.standing());
-        for (int i = 0; i < standing.size(); i++) {
-            for (int j = i + 1; j < standing.size(); j++) {
-                assertThat(standing.get(i).box().overlaps(standing.get(j).box())).isFalse();
+        var installed = List.copyOf(cover.installed());
+        for (int i = 0; i < installed.size(); i++) {
+            for (int j = i + 1; j < installed.size(); j++) {
+                assertThat(installed.get(i).tuple().overlaps(installed.get(j).tuple())).isFalse();
             }
         }
         for (int source = 0; source < 16; source++) {
             for (int destination = 0; destination < 16; destination++) {
                 var packet =
                         PrefixTuple.of(address(source).asCidr(), address(destination).asCidr());
-                assertThat(matches(standing, packet)).isEqualTo(matches(planned, packet));
+                assertThat(matches(installed, packet)).isEqualTo(matches(planned, packet));
             }
         }
     }
 
     @Property
-    void whatWasPlannedCanBeReadBack(@ForAll("planned") Set<Element> planned) {
+    void plannedElementsCanBeReadBack(@ForAll("planned") Set<FilterElement> planned) {
         assertThat(IntervalCover.of(planned).planned()).isEqualTo(new TreeSet<>(planned));
     }
 
     /**
-     * After another program deletes one set element, all remaining parts of a covered element must still be observed.
+     * After another program deletes one set element, all remaining parts of a covered element must
+     * still be observed.
      */
     @Property
-    void whatIsLeftAfterALossIsStillSeen(@ForAll("planned") Set<Element> planned) {
+    void remainingElementsAreObservedAfterDeletion(@ForAll("planned") Set<FilterElement> planned) {
         var cover = IntervalCover.of(planned);
-        for (var lost : cover.standing()) {
-            var left = new TreeSet<>(cover.standing());
-            left.remove(lost);
-            var seen = new IntervalCover(left, cover.covered()).planned();
-            assertThat(seen).doesNotContain(lost);
-            assertThat(IntervalCover.of(seen).standing()).isNotNull();
-            for (var element : left) {
-                assertThat(matches(seen, element.box())).isTrue();
+        for (var lost : cover.installed()) {
+            var remaining = new TreeSet<>(cover.installed());
+            remaining.remove(lost);
+            var observed = new IntervalCover(remaining, cover.covered()).planned();
+            assertThat(observed).doesNotContain(lost);
+            assertThat(IntervalCover.of(observed).installed()).isNotNull();
+            for (var element : remaining) {
+                assertThat(matches(observed, element.tuple())).isTrue();
             }
         }
     }
 
     @Provide
-    Arbitrary<Set<Element>> planned() {
+    Arbitrary<Set<FilterElement>> planned() {
         var prefix =
                 Combinators.combine(
                                 Arbitraries.integers().between(0, 15),
@@ -72,15 +75,15 @@ class IntervalCoverProperties {
                                 PrefixTuple.widened(address(number).asCidr(), length));
         return Combinators.combine(prefix, prefix)
                 .as((source, destination) ->
-                        new Element(FilterSet.PAIRS, PrefixTuple.of(source, destination)))
+                        new FilterElement(FilterSet.PAIRS, PrefixTuple.of(source, destination)))
                 .set()
                 .ofMaxSize(12);
     }
 
-    private static boolean matches(Iterable<Element> elements, PrefixTuple box) {
-        var some = new ArrayList<Element>();
-        elements.forEach(some::add);
-        return some.stream().anyMatch(each -> each.box().contains(box));
+    private static boolean matches(Iterable<FilterElement> elements, PrefixTuple box) {
+        var list = new ArrayList<FilterElement>();
+        elements.forEach(list::add);
+        return list.stream().anyMatch(each -> each.tuple().contains(box));
     }
 
     private static IpAddress address(int number) {

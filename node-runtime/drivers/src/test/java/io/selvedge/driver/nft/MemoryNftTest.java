@@ -10,7 +10,7 @@ class MemoryNftTest extends NftContract {
     private final MemoryDriver<FilterResource> memory = new MemoryDriver<>("nft");
 
     @Override
-    protected Driver<FilterResource> opened() {
+    protected Driver<FilterResource> openDriver() {
         return memory;
     }
 

@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The driver contract for nftables drivers. The plans describe the filter of a dual-stack edge node, with address pairs that overlap in every possible way.
+ * The driver contract for nftables drivers. The plans describe the filter of a dual-stack edge
+ * node, with address pairs that overlap in every possible way.
  */
 abstract class NftContract extends DriverContract<FilterResource> {
     static final FilterResource.Skeleton SKELETON = skeleton("ipsec0");
@@ -40,7 +41,7 @@ abstract class NftContract extends DriverContract<FilterResource> {
     }
 
     @Override
-    protected List<FilterResource> first() {
+    protected List<FilterResource> firstPlan() {
         return List.of(
                 SKELETON,
                 new FilterResource.Cluster(Cidr.parse("10.244.0.0/16")),
@@ -65,7 +66,7 @@ abstract class NftContract extends DriverContract<FilterResource> {
     }
 
     @Override
-    protected List<FilterResource> second() {
+    protected List<FilterResource> secondPlan() {
         return List.of(
                 skeleton("tun7"),
                 new FilterResource.Cluster(Cidr.parse("10.244.128.0/17")),

@@ -32,7 +32,7 @@ class NftDriverNetnsIT extends NftContract {
     }
 
     @Override
-    protected Driver<FilterResource> opened() {
+    protected Driver<FilterResource> openDriver() {
         return new NftDriver(node.commands(), state);
     }
 
@@ -42,17 +42,17 @@ class NftDriverNetnsIT extends NftContract {
             node.exec("nft flush chain inet selvedge judge");
             return;
         }
-        var lost = IntervalCover.of(List.of(Element.parse(key).findFirst().orElseThrow()));
+        var lost = IntervalCover.of(List.of(FilterElement.parse(key).findFirst().orElseThrow()));
         var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
         // A covered element is not in the set itself, so delete the installed elements that overlap
         // it.
-        for (var element : all.standing()) {
-            var box = lost.standing().first().box();
-            if (element.set() == lost.standing().first().set()
-                    && element.box().isV6() == box.isV6()
-                    && element.box().overlaps(box)) {
-                var name = element.set().in(element.isV6());
-                nft("delete element inet selvedge %s { %s }".formatted(name, element.box()));
+        for (var element : all.installed()) {
+            var box = lost.installed().first().tuple();
+            if (element.set() == lost.installed().first().set()
+                    && element.tuple().isV6() == box.isV6()
+                    && element.tuple().overlaps(box)) {
+                var name = element.set().nftName(element.isV6());
+                nft("delete element inet selvedge %s { %s }".formatted(name, element.tuple()));
             }
         }
     }
@@ -73,18 +73,18 @@ class NftDriverNetnsIT extends NftContract {
                 "flush set inet selvedge cluster6",
                 "flush set inet selvedge covered4"
             })
-    void tamperingIsSeenAndUndone(String command) throws IOException {
-        reconcile(first());
+    void detectsAndRevertsTampering(String command) throws IOException {
+        reconcile(firstPlan());
         nft(command);
-        assertThat(towards(first()).isEmpty()).isFalse();
-        reconcile(first());
-        assertStanding(first());
+        assertThat(diffTo(firstPlan()).isEmpty()).isFalse();
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void aChangeRestsOnWhatWasObservedAndLeavesWhatCameSinceToTheNextPass() throws IOException {
-        reconcile(first());
-        var driver = opened();
+    void leavesElementAddedAfterObserveToNextReconcile() throws IOException {
+        reconcile(firstPlan());
+        var driver = openDriver();
         var elements = new TreeSet<>(driver.observe());
         var skeleton = elements.stream().filter(key -> key.startsWith("skeleton")).toList();
         skeleton.forEach(elements::remove);
@@ -94,61 +94,61 @@ class NftDriverNetnsIT extends NftContract {
         driver.apply(new Diff<>(elements, List.of()));
 
         assertThat(driver.observe()).hasSize(2).containsAll(skeleton);
-        reconcile(first());
-        assertStanding(first());
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     @Test
-    void aLostSealCostsOneReplacementAndKeepsElements() throws IOException {
-        reconcile(first());
+    void replacesTableOnceAndKeepsElementsWhenFingerprintIsLost() throws IOException {
+        reconcile(firstPlan());
         Files.delete(state.resolve("nft.seal"));
-        var diff = towards(first());
+        var diff = diffTo(firstPlan());
         assertThat(diff.add()).extracting(each -> each.resource()).containsExactly(SKELETON);
         assertThat(diff.remove()).containsExactly("skeleton altered");
-        opened().apply(diff);
-        assertStanding(first());
+        openDriver().apply(diff);
+        assertApplied(firstPlan());
     }
 
     @Test
-    void anAlteredTableGoesWithAnEmptyPlan() throws IOException {
-        reconcile(first());
+    void emptyPlanRemovesAlteredTable() throws IOException {
+        reconcile(firstPlan());
         nft("add chain inet selvedge foreign");
         reconcile(List.of());
         assertThat(node.exec("nft list ruleset")).isEmpty();
     }
 
     @Test
-    void foreignTablesStay() throws IOException {
+    void keepsForeignTables() throws IOException {
         nft("add table inet foreign { chain c { type filter hook input priority 0; } ; }");
         var foreign = node.exec("nft list ruleset");
-        reconcile(first());
-        reconcile(second());
+        reconcile(firstPlan());
+        reconcile(secondPlan());
         reconcile(List.of());
         assertThat(node.exec("nft list ruleset")).isEqualTo(foreign);
     }
 
     @Test
-    void onlyWhatChangesIsTouched() throws IOException {
-        reconcile(first());
+    void addsElementWithoutRecreatingChains() throws IOException {
+        reconcile(firstPlan());
         var handle = chainHandle();
-        var changed = new ArrayList<>(first());
+        var changed = new ArrayList<>(firstPlan());
         changed.add(pair("10.244.1.0/24", "10.244.77.0/24"));
         reconcile(changed);
-        assertStanding(changed);
+        assertApplied(changed);
         assertThat(chainHandle()).isEqualTo(handle);
     }
 
     @Test
-    void aThousandPairsAreOneApply() throws IOException {
-        var many = new ArrayList<FilterResource>(first());
+    void appliesThousandPairsAtOnce() throws IOException {
+        var many = new ArrayList<FilterResource>(firstPlan());
         for (int i = 0; i < 1000; i++) {
             many.add(
                     pair("10.250.%d.0/24".formatted(i % 250), "10.25%d.0.0/24".formatted(i / 250)));
         }
         reconcile(many);
-        assertStanding(many);
-        reconcile(first());
-        assertStanding(first());
+        assertApplied(many);
+        reconcile(firstPlan());
+        assertApplied(firstPlan());
     }
 
     private String chainHandle() {

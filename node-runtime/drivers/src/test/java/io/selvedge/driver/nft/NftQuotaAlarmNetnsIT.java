@@ -16,17 +16,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on the far side of a tunnel device.
+ * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on
+ * the far side of a tunnel device.
  */
 @Tag("kernel")
 class NftQuotaAlarmNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
     private final NetworkNamespace node = NetworkNamespace.create("machine-u");
     private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
-    private final AtomicInteger signs = new AtomicInteger();
+    private final AtomicInteger alarms = new AtomicInteger();
 
     @BeforeEach
-    void join() {
+    void setUp() {
         NetworkNamespace.wire(pod, "eth0", node, "cni0");
         NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
         pod.exec("ip address add 192.0.2.2/24 dev eth0");
@@ -39,30 +40,32 @@ class NftQuotaAlarmNetnsIT {
     }
 
     @AfterEach
-    void part() {
+    void tearDown() {
         pod.close();
         node.close();
         peer.close();
     }
 
     @Test
-    void aPodThatIsNotAnsweredIsASign() {
+    void firesWhenPodGetsNoResponse() {
         try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
-            var wire = NftQuotaAlarm.UNANSWERED.stretch(node.commands(), signs::incrementAndGet);
-            kernel.onUsedUp(NftQuotaAlarm.UNANSWERED.tableName(), wire::trip);
+            var alarm = NftQuotaAlarm.UNANSWERED.arm(node.commands(), alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftQuotaAlarm.UNANSWERED.tableName(), alarm::fire);
             await().until(() ->
                     node.exec("nft list tables").contains(NftQuotaAlarm.UNANSWERED.table()));
 
-            assertThat(talks()).as("the connection is refused, which is a response").isFalse();
-            await().during(Duration.ofMillis(1_500)).until(() -> signs.get() == 0);
+            assertThat(podConnects())
+                    .as("the connection is refused, which is a response")
+                    .isFalse();
+            await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
 
             peer.exec("iptables -A INPUT -p tcp -j DROP");
-            assertThat(talks()).isFalse();
-            await().atMost(Duration.ofSeconds(5)).until(() -> signs.get() == 1);
+            assertThat(podConnects()).isFalse();
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
         }
     }
 
-    private boolean talks() {
+    private boolean podConnects() {
         return pod.succeeds("timeout 3 bash -c :</dev/tcp/198.51.100.2/9");
     }
 }

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 
 class NftScriptTest {
     @Test
-    void theWholeTable() {
+    void rendersWholeTable() {
         var counters = Map.of("pair_dropped", new NftCounter(7, 588));
-        var planned = elements(new MemoryNftTest().first());
+        var planned = elements(new MemoryNftTest().firstPlan());
         Golden.assertEquals(
                 "nft/table.nft",
                 NftScript.replaceTable(
@@ -33,8 +33,8 @@ class NftScriptTest {
     }
 
     @Test
-    void aChange() {
-        var before = IntervalCover.of(elements(new MemoryNftTest().first()));
+    void rendersIncrementalChange() {
+        var before = IntervalCover.of(elements(new MemoryNftTest().firstPlan()));
         var table =
                 new NftTable(
                         before,
@@ -45,39 +45,40 @@ class NftScriptTest {
                         Map.of(),
                         "anything");
         Golden.assertEquals(
-                "nft/change.nft", NftScript.change(table, elements(new MemoryNftTest().second())));
-        assertThat(NftScript.change(table, elements(new MemoryNftTest().first()))).isEmpty();
+                "nft/change.nft",
+                NftScript.change(table, elements(new MemoryNftTest().secondPlan())));
+        assertThat(NftScript.change(table, elements(new MemoryNftTest().firstPlan()))).isEmpty();
     }
 
     /**
      * Otherwise, the first packet of every newly denied pair would cause the filter to be rebuilt.
      */
     @Test
-    void whoIsCountedIsNoChangeOfTheTable() throws IOException {
-        var before = strangers("");
+    void deniedPairCountersDoNotChangeFingerprint() throws IOException {
+        var before = tableWithDeniedPairs("");
         var after =
-                strangers(
+                tableWithDeniedPairs(
                         """
                         ,"count":1,"elem":[{"elem":{"val":{"concat":["10.244.3.0","10.244.1.0"]},
                         "counter":{"packets":2,"bytes":168}}}]
                         """);
         assertThat(after.fingerprint()).isEqualTo(before.fingerprint());
         assertThat(after.cover()).isEqualTo(before.cover());
-        var ends = new DeniedPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
-        assertThat(after.strangers()).isEqualTo(Map.of(ends, new NftCounter(2, 168)));
+        var pair = new DeniedPair(Cidr.parse("10.244.3.0/24"), Cidr.parse("10.244.1.0/24"));
+        assertThat(after.deniedPairs()).isEqualTo(Map.of(pair, new NftCounter(2, 168)));
     }
 
-    private static NftTable strangers(String more) throws IOException {
+    private static NftTable tableWithDeniedPairs(String extraJson) throws IOException {
         return NftTable.parse(
                 """
                 {"nftables":[{"set":{"family":"inet","name":"denied4","table":"selvedge",
                 "type":["ipv4_addr","ipv4_addr"],"handle":9,"size":1024,"flags":["dynamic"]%s}}]}
                 """
-                        .formatted(more));
+                        .formatted(extraJson));
     }
 
     @Test
-    void aDeviceNameCannotSmuggleRules() {
+    void rejectsRuleInjectionThroughDeviceName() {
         var planned =
                 new FilterResource.Skeleton(
                         new TreeSet<>(List.of("x\" accept")),
@@ -93,7 +94,7 @@ class NftScriptTest {
                 .hasMessageContaining("is not a device name");
     }
 
-    private static Collection<Element> elements(List<FilterResource> resources) {
-        return resources.stream().flatMap(Element::of).toList();
+    private static Collection<FilterElement> elements(List<FilterResource> resources) {
+        return resources.stream().flatMap(FilterElement::of).toList();
     }
 }

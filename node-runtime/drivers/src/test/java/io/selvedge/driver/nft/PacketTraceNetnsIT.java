@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.PacketTrace.Flow;
-import io.selvedge.driver.nft.PacketTrace.Trail;
+import io.selvedge.driver.nft.PacketTrace.FlowResult;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a packet trace reports the firewall chain that drops a packet, at any netfilter hook, and that the trace leaves no table on the host.
+ * Tests that a packet trace reports the firewall chain that drops a packet, at any netfilter hook,
+ * and that the trace leaves no table on the host.
  */
 @Tag("kernel")
 class PacketTraceNetnsIT {
@@ -28,7 +29,7 @@ class PacketTraceNetnsIT {
     private final NetworkNamespace peer = NetworkNamespace.create("machine-t");
 
     @BeforeEach
-    void join() {
+    void setUp() {
         NetworkNamespace.wire(node, "eth0", peer, "eth0");
         node.exec("ip address add 192.0.2.1/24 dev eth0");
         peer.exec("ip address add 192.0.2.2/24 dev eth0");
@@ -36,68 +37,66 @@ class PacketTraceNetnsIT {
     }
 
     @AfterEach
-    void part() {
+    void tearDown() {
         assertThat(node.exec("nft list tables")).doesNotContain("selvedge");
         node.close();
         peer.close();
     }
 
-    private Trail pings() throws IOException {
+    private FlowResult tracePings() throws IOException {
         var trace = new PacketTrace(node.commands());
         var ping = "fping --quiet --count=4 --period=250 192.0.2.1";
-        return trace.follow(List.of(PINGS), () -> peer.succeeds(ping)).of(PINGS);
+        return trace.trace(List.of(PINGS), () -> peer.succeeds(ping)).of(PINGS);
     }
 
     @Test
-    void whatArrivesIsSeenToArrive() throws IOException {
-        assertThat(pings()).isEqualTo(new Trail(true, false, true, "eth0", null, null));
+    void tracesDeliveredPacket() throws IOException {
+        assertThat(tracePings()).isEqualTo(new FlowResult(true, false, true, "eth0", null, null));
     }
 
-    /**
-     * Users paste the suggested commands into a shell, so the commands must work unchanged.
-     */
+    /** Users paste the suggested commands into a shell, so the commands must work unchanged. */
     @Test
-    void theCommandsThatAreToldDoWhatTheySay() throws IOException {
+    void suggestedCommandsWork() throws IOException {
         node.exec("iptables -A INPUT -p icmp -j DROP");
-        var drop = Objects.requireNonNull(pings().dropped());
-        paste(drop.pass("192.0.2.2/32", "192.0.2.1/32"));
-        var seen = pings();
-        assertThat(seen.left()).as(drop.toString()).isTrue();
+        var drop = Objects.requireNonNull(tracePings().dropped());
+        runInShell(drop.allowCommand("192.0.2.2/32", "192.0.2.1/32"));
+        var trail = tracePings();
+        assertThat(trail.left()).as(drop.toString()).isTrue();
         assertThat(node.exec("iptables -S INPUT"))
                 .as("iptables can still read the chain")
                 .contains("-s 192.0.2.2/32", "-j DROP");
 
         node.exec("sysctl -qw net.ipv4.ip_forward=1");
         var forwarded = new Flow(PINGS.from(), IpAddress.parse("198.51.100.1"));
-        assertThat(paste(forwarded.routeGet(seen.entry()))).contains("via 192.0.2.2");
+        assertThat(runInShell(forwarded.routeGet(trail.inputDevice()))).contains("via 192.0.2.2");
     }
 
-    private String paste(String command) throws IOException {
+    private String runInShell(String command) throws IOException {
         return node.commands().run("", "bash", "-c", command);
     }
 
     @Test
-    void anotherSourceOnTheWayIntoATunnelIsNamed() throws IOException {
+    void reportsSourceNatOfPacketsEnteringTunnel() throws IOException {
         NetworkNamespace.wire(node, "ipsec0", peer, "far");
         node.exec("ip route add 198.51.100.0/24 dev ipsec0");
         node.exec("iptables -t nat -A POSTROUTING -j MASQUERADE");
         var out = new Flow(PINGS.to(), IpAddress.parse("198.51.100.1"));
-        var beside = PINGS.back();
+        var underlayFlow = PINGS.reversed();
         var trails =
                 new PacketTrace(node.commands())
-                        .follow(
-                                List.of(out, beside),
+                        .trace(
+                                List.of(out, underlayFlow),
                                 () ->
                                         node.succeeds(
                                                 "fping --quiet --count=4 --period=250 --src=192.0.2.1 198.51.100.1 192.0.2.2"));
         assertThat(trails.of(out).dropped())
                 .asString()
                 .startsWith("chain POSTROUTING of table ip nat");
-        assertThat(trails.of(beside).dropped()).isNull();
+        assertThat(trails.of(underlayFlow).dropped()).isNull();
     }
 
     @Test
-    void aFirewallAtTheDeviceIsNamed() throws IOException {
+    void reportsDropAtIngressHook() throws IOException {
         node.exec(
                 "nft -f -",
                 """
@@ -108,13 +107,13 @@ class PacketTraceNetnsIT {
                 	}
                 }
                 """);
-        var seen = pings();
-        assertThat(seen.left()).isFalse();
-        assertThat(seen.dropped()).asString().startsWith("chain in of table netdev guard");
+        var trail = tracePings();
+        assertThat(trail.left()).isFalse();
+        assertThat(trail.dropped()).asString().startsWith("chain in of table netdev guard");
     }
 
     @Test
-    void aFirewallThatDropsIkeIsNamed() throws IOException {
+    void reportsFirewallThatDropsIke() throws IOException {
         node.exec(
                 "nft -f -",
                 """
@@ -127,7 +126,7 @@ class PacketTraceNetnsIT {
                 """);
         var trace = new PacketTrace(node.commands());
         var trails =
-                trace.follow(List.of(), () -> node.succeeds("bash -c echo>/dev/udp/192.0.2.2/500"));
+                trace.trace(List.of(), () -> node.succeeds("bash -c echo>/dev/udp/192.0.2.2/500"));
         assertThat(trails.droppedIke().values())
                 .singleElement()
                 .asString()

@@ -10,18 +10,16 @@ import io.selvedge.model.IpAddress;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the parsing of {@code nft monitor trace} output.
- */
+/** Tests the parsing of {@code nft monitor trace} output. */
 class PacketTraceTest {
-    private static final Flow THERE = flow("10.244.1.254", "10.244.4.254");
+    private static final Flow OUTBOUND = flow("10.244.1.254", "10.244.4.254");
 
     private static Flow flow(String from, String to) {
         return new Flow(IpAddress.parse(from), IpAddress.parse(to));
     }
 
     @Test
-    void eachPacketIsFollowedFromItsFirstChainOn() {
+    void followsEachPacketFromItsFirstChain() {
         var trails =
                 PacketTrace.read(
                         """
@@ -35,33 +33,33 @@ class PacketTraceTest {
                         """
                                 .lines()
                                 .toList());
-        var there = trails.of(THERE);
-        assertThat(there.left()).isTrue();
-        assertThat(there.device()).isEqualTo("ipsec1");
-        assertThat(there.dropped()).isNull();
-        var back = trails.of(THERE.back());
-        assertThat(back.seen()).isTrue();
-        assertThat(back.left()).isFalse();
-        assertThat(back.dropped())
+        var outbound = trails.of(OUTBOUND);
+        assertThat(outbound.left()).isTrue();
+        assertThat(outbound.device()).isEqualTo("ipsec1");
+        assertThat(outbound.dropped()).isNull();
+        var inbound = trails.of(OUTBOUND.reversed());
+        assertThat(inbound.seen()).isTrue();
+        assertThat(inbound.left()).isFalse();
+        assertThat(inbound.dropped())
                 .hasToString("chain FORWARD of table ip filter (rule 'ip protocol icmp drop')");
-        assertThat(there.entry()).isEqualTo("cni0");
-        assertThat(back.entry()).isEqualTo("ipsec1");
+        assertThat(outbound.inputDevice()).isEqualTo("cni0");
+        assertThat(inbound.inputDevice()).isEqualTo("ipsec1");
         assertThat(trails.of(flow("10.1.1.1", "10.1.1.2")).seen()).isFalse();
         assertThat(trails.ike()).isEmpty();
     }
 
     @Test
-    void whatDropsPacketsHasACommandThatLetsThemPass() {
+    void suggestsCommandThatAllowsDroppedPackets() {
         assertThat(
                         new Drop("ip6 filter", "FORWARD", "its policy")
-                                .pass("fd00:1::/64", "fd00:2::/64"))
+                                .allowCommand("fd00:1::/64", "fd00:2::/64"))
                 .isEqualTo(
                         "nft 'insert rule ip6 filter FORWARD ip6 saddr fd00:1::/64 ip6 daddr fd00:2::/64 accept;"
                                 + " insert rule ip6 filter FORWARD ip6 saddr fd00:2::/64 ip6 daddr fd00:1::/64 accept'");
     }
 
     @Test
-    void messagesOfIkeAreKeptApart() {
+    void separatesIkePacketsFromOtherFlows() {
         var trails =
                 PacketTrace.read(
                         """

@@ -13,30 +13,33 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the nftables rate limit never drops packets from a sender that stays within the node agent's own rate limit.
+ * Tests that the nftables rate limit never drops packets from a sender that stays within the node
+ * agent's own rate limit.
  */
 public class SenderLimitTest {
     @Test
-    void whoeverGossipsWithinItsBudgetIsHeard() {
-        assertLoose(FloodLimits.NFT_GOSSIP, GossipSettings.DEFAULT.receiveRate());
+    void kernelLimitAllowsGossipWithinBudget() {
+        assertLimitExceedsBudget(FloodLimits.NFT_GOSSIP, GossipSettings.DEFAULT.receiveRate());
     }
 
     /**
-     * Asserts that a packet rate limit allows at least twice as many datagrams as a byte budget does. Simulates a sender of the smallest datagrams at the highest allowed rate, first in one burst and then for one minute.
+     * Asserts that a packet rate limit allows at least twice as many datagrams as a byte budget
+     * does. Simulates a sender of the smallest datagrams at the highest allowed rate, first in one
+     * burst and then for one minute.
      */
-    public static void assertLoose(Rate limit, Rate bytes) {
-        var rates = new KeyedLimiter<String>(bytes);
-        int atOnce = 0;
-        while (rates.tryTake("edge1", SignedDatagram.cost(1), Instant.EPOCH)) {
-            atOnce++;
+    public static void assertLimitExceedsBudget(Rate limit, Rate bytes) {
+        var limiter = new KeyedLimiter<String>(bytes);
+        int burstCount = 0;
+        while (limiter.tryTake("edge1", SignedDatagram.cost(1), Instant.EPOCH)) {
+            burstCount++;
         }
-        int later = 0;
+        int sustainedCount = 0;
         for (long millis = 1; millis <= 60_000; millis++) {
-            while (rates.tryTake("edge1", SignedDatagram.cost(1), Instant.ofEpochMilli(millis))) {
-                later++;
+            while (limiter.tryTake("edge1", SignedDatagram.cost(1), Instant.ofEpochMilli(millis))) {
+                sustainedCount++;
             }
         }
-        assertThat(atOnce).isPositive().isLessThanOrEqualTo(limit.burst() / 2);
-        assertThat(later).isPositive().isLessThanOrEqualTo(60 * limit.tokens() / 2);
+        assertThat(burstCount).isPositive().isLessThanOrEqualTo(limit.burst() / 2);
+        assertThat(sustainedCount).isPositive().isLessThanOrEqualTo(60 * limit.tokens() / 2);
     }
 }

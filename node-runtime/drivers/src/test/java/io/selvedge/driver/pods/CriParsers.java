@@ -4,15 +4,13 @@ package io.selvedge.driver.pods;
 
 import java.io.IOException;
 
-/**
- * Exposes the parser for container runtime (CRI) responses to the fuzzer.
- */
+/** Exposes the parser for container runtime (CRI) responses to the fuzzer. */
 public final class CriParsers {
     private CriParsers() {}
 
-    public static void read(byte[] answer) throws IOException {
-        for (var each : ProtoFields.of(answer).messages(1)) {
-            each.texts(2);
+    public static void read(byte[] response) throws IOException {
+        for (var each : ProtoFields.of(response).messages(1)) {
+            each.stringMap(2);
         }
     }
 }

@@ -17,13 +17,15 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test server that listens on TCP and UDP port 8080 of one address, and replies with its own address and the client address that it observes. Create the server and call the client methods within {@link NetworkNamespace#inside}.
+ * A test server that listens on TCP and UDP port 8080 of one address, and replies with its own
+ * address and the client address that it observes. Create the server and call the client methods
+ * within {@link NetworkNamespace#inside}.
  */
 public final class EchoServer implements AutoCloseable {
     public static final String REFUSED = "refused";
-    public static final String SILENT = "timeout";
+    public static final String TIMED_OUT = "timeout";
 
-    private static final int PATIENCE_MILLIS = 1_500;
+    private static final int TIMEOUT_MILLIS = 1_500;
 
     private final ServerSocket tcp;
     private final DatagramSocket udp;
@@ -37,28 +39,28 @@ public final class EchoServer implements AutoCloseable {
         }
         serve(() -> {
             try (var client = tcp.accept()) {
-                client.getOutputStream().write(answer(address, client.getInetAddress()));
+                client.getOutputStream().write(reply(address, client.getInetAddress()));
             }
         });
         serve(() -> {
             var packet = new DatagramPacket(new byte[100], 100);
             udp.receive(packet);
-            packet.setData(answer(address, packet.getAddress()));
+            packet.setData(reply(address, packet.getAddress()));
             udp.send(packet);
         });
     }
 
-    private interface Serving {
-        void once() throws IOException;
+    private interface RequestHandler {
+        void handleOne() throws IOException;
     }
 
-    private void serve(Serving serving) {
+    private void serve(RequestHandler handler) {
         Thread.ofPlatform()
                 .daemon()
                 .start(() -> {
                     while (!tcp.isClosed()) {
                         try {
-                            serving.once();
+                            handler.handleOne();
                         } catch (IOException ended) {
                             // The client disconnected, or the server was closed.
                         }
@@ -66,13 +68,14 @@ public final class EchoServer implements AutoCloseable {
                 });
     }
 
-    private static byte[] answer(String own, InetAddress client) {
+    private static byte[] reply(String own, InetAddress client) {
         return (own + " sees " + client.getHostAddress().replaceFirst("(:0)+:(\\w+)$", "::$2"))
                 .getBytes(StandardCharsets.UTF_8);
     }
 
     /**
-     * Connects over TCP and returns the server's reply, {@link #REFUSED} or {@link #TIMED_OUT}. If {@code source} is null, the kernel chooses the source address.
+     * Connects over TCP and returns the server's reply, {@link #REFUSED} or {@link #TIMED_OUT}. If
+     * {@code source} is null, the kernel chooses the source address.
      */
     public static String connect(@Nullable String source, String to, int port) {
         try (var socket = new Socket()) {
@@ -80,21 +83,19 @@ public final class EchoServer implements AutoCloseable {
                     source == null
                             ? null
                             : new InetSocketAddress(InetAddress.ofLiteral(source), 0));
-            socket.setSoTimeout(PATIENCE_MILLIS);
-            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(to), port), PATIENCE_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(InetAddress.ofLiteral(to), port), TIMEOUT_MILLIS);
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException failed) {
             return outcome(failed);
         }
     }
 
-    /**
-     * Opens a UDP socket that is connected to the given address and port.
-     */
-    public static DatagramSocket flow(String to, int port) {
+    /** Opens a UDP socket that is connected to the given address and port. */
+    public static DatagramSocket udpFlow(String to, int port) {
         try {
             var socket = new DatagramSocket();
-            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.connect(InetAddress.ofLiteral(to), port);
             return socket;
         } catch (IOException failed) {
@@ -102,15 +103,15 @@ public final class EchoServer implements AutoCloseable {
         }
     }
 
-/**
+    /**
      * Sends one datagram and returns the server's reply, {@link #REFUSED} or {@link #TIMED_OUT}.
      */
-    public static String ask(DatagramSocket flow) {
+    public static String query(DatagramSocket socket) {
         try {
-            flow.send(new DatagramPacket(new byte[1], 1));
-            var answer = new DatagramPacket(new byte[100], 100);
-            flow.receive(answer);
-            return new String(answer.getData(), 0, answer.getLength(), StandardCharsets.UTF_8);
+            socket.send(new DatagramPacket(new byte[1], 1));
+            var reply = new DatagramPacket(new byte[100], 100);
+            socket.receive(reply);
+            return new String(reply.getData(), 0, reply.getLength(), StandardCharsets.UTF_8);
         } catch (IOException failed) {
             return outcome(failed);
         }
@@ -118,7 +119,7 @@ public final class EchoServer implements AutoCloseable {
 
     private static String outcome(IOException failed) {
         return switch (failed) {
-            case SocketTimeoutException _ -> SILENT;
+            case SocketTimeoutException _ -> TIMED_OUT;
             case ConnectException _, PortUnreachableException _ -> REFUSED;
             default -> failed.toString();
         };

@@ -10,15 +10,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Compares text with golden files under {@code src/test/resources/golden}. Run with {@code -Dgolden.write=true} to overwrite the files with the current output, then review the diff in git.
+ * Compares text with golden files under {@code src/test/resources/golden}. Run with {@code
+ * -Dgolden.write=true} to overwrite the files with the current output, then review the diff in git.
  */
 public final class Golden {
-    private static final Path FOLDER = Path.of("src/test/resources/golden");
+    private static final Path DIRECTORY = Path.of("src/test/resources/golden");
 
     private Golden() {}
 
     public static void assertEquals(String name, String actual) {
-        var file = FOLDER.resolve(name);
+        var file = DIRECTORY.resolve(name);
         try {
             if (Boolean.getBoolean("golden.write")) {
                 Files.createDirectories(file.resolveSibling("."));

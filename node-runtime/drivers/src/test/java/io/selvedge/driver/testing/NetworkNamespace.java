@@ -5,7 +5,7 @@ package io.selvedge.driver.testing;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
@@ -19,29 +19,31 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * A network namespace for a single test. Closing this object deletes the namespace and all of its devices.
+ * A network namespace for a single test. Closing this object deletes the namespace and all of its
+ * devices.
  */
 public final class NetworkNamespace implements AutoCloseable {
     private static final AtomicInteger NEXT = new AtomicInteger();
-    private static final Commands HOST = new Commands(List.of());
+    private static final CommandRunner HOST = new CommandRunner(List.of());
 
     private final String name;
-    private final Commands commands;
+    private final CommandRunner commands;
 
     private NetworkNamespace(String name) {
         this.name = name;
-        this.commands = new Commands(List.of("nsenter", "--net=/run/netns/" + name));
+        this.commands = new CommandRunner(List.of("nsenter", "--net=/run/netns/" + name));
     }
 
     /**
-     * Creates a namespace whose name consists of the prefix, the process id and a counter. The loopback device is up.
+     * Creates a namespace whose name consists of the prefix, the process id and a counter. The
+     * loopback device is up.
      */
     public static NetworkNamespace create(String prefix) {
         var pid = ProcessHandle.current().pid();
-        var made = new NetworkNamespace(prefix + "-" + pid + "-" + NEXT.incrementAndGet());
-        host("ip netns add " + made.name);
-        made.exec("ip link set lo up");
-        return made;
+        var namespace = new NetworkNamespace(prefix + "-" + pid + "-" + NEXT.incrementAndGet());
+        execOnHost("ip netns add " + namespace.name);
+        namespace.exec("ip link set lo up");
+        return namespace;
     }
 
     public String name() {
@@ -52,15 +54,14 @@ public final class NetworkNamespace implements AutoCloseable {
         return Path.of("/var/run/netns", name);
     }
 
-    /**
-     * Returns a command runner that executes commands inside this namespace.
-     */
-    public Commands commands() {
+    /** Returns a command runner that executes commands inside this namespace. */
+    public CommandRunner commands() {
         return commands;
     }
 
     /**
-     * Runs a command inside this namespace and returns its output. Throws if the command fails. Arguments are split at spaces, and quoting is not supported.
+     * Runs a command inside this namespace and returns its output. Throws if the command fails.
+     * Arguments are split at spaces, and quoting is not supported.
      */
     public String exec(String command) {
         return run(commands, "", command);
@@ -70,9 +71,7 @@ public final class NetworkNamespace implements AutoCloseable {
         return run(commands, input, command);
     }
 
-    /**
-     * Runs a command inside this namespace and returns whether it exited with status 0.
-     */
+    /** Runs a command inside this namespace and returns whether it exited with status 0. */
     public boolean succeeds(String command) {
         try {
             return commands.attempt(Map.of(), "", List.of(command.split(" ", -1))).exit() == 0;
@@ -82,13 +81,14 @@ public final class NetworkNamespace implements AutoCloseable {
     }
 
     /**
-     * Calls the supplier on a new thread inside this namespace and returns the result. Threads that the supplier starts are also inside this namespace.
+     * Calls the supplier on a new thread inside this namespace and returns the result. Threads that
+     * the supplier starts are also inside this namespace.
      */
-    public <T> T inside(Supplier<T> make) {
+    public <T> T inside(Supplier<T> supplier) {
         return CompletableFuture.supplyAsync(
                         () -> {
                             enter();
-                            return make.get();
+                            return supplier.get();
                         },
                         Thread.ofPlatform()::start)
                 .join();
@@ -121,27 +121,26 @@ public final class NetworkNamespace implements AutoCloseable {
         }
     }
 
-    /**
-     * Connects two namespaces with a veth pair and brings both ends up.
-     */
-    public static void wire(NetworkNamespace a, String inA, NetworkNamespace b, String inB) {
-        host(
+    /** Connects two namespaces with a veth pair and brings both ends up. */
+    public static void wire(
+            NetworkNamespace a, String deviceInA, NetworkNamespace b, String deviceInB) {
+        execOnHost(
                 "ip link add %s netns %s type veth peer name %s netns %s"
-                        .formatted(inA, a.name, inB, b.name));
-        a.exec("ip link set " + inA + " up");
-        b.exec("ip link set " + inB + " up");
+                        .formatted(deviceInA, a.name, deviceInB, b.name));
+        a.exec("ip link set " + deviceInA + " up");
+        b.exec("ip link set " + deviceInB + " up");
     }
 
     @Override
     public void close() {
-        host("ip netns del " + name);
+        execOnHost("ip netns del " + name);
     }
 
-    private static void host(String command) {
+    private static void execOnHost(String command) {
         run(HOST, "", command);
     }
 
-    private static String run(Commands commands, String input, String command) {
+    private static String run(CommandRunner commands, String input, String command) {
         try {
             return commands.run(input, command.split(" ", -1));
         } catch (IOException failed) {

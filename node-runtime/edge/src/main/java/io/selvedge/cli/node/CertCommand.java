@@ -37,46 +37,54 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge cert}, which shows and verifies the TLS certificates that a node uses in the Akka cluster.
+ * Implements {@code selvedge cert}, which shows and verifies the TLS certificates that a node uses
+ * in the Akka cluster.
  */
 @Command(
         name = "cert",
-        description = "Inspect the TLS certificates of the local node. IPsec tunnels do not" + " depend on these certificates.",
+        description =
+                "Inspect the TLS certificates of the local node. IPsec tunnels do not"
+                        + " depend on these certificates.",
         footer = {"  selvedge cert view", "  selvedge cert verify"})
 final class CertCommand extends CommandGroup {
-    private static final Integer ADDRESS = 7;
+    private static final Integer SAN_IP_ADDRESS = 7;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Command(
             description =
-                    "Show the node's certificate and the certificates of the CAs" + " that it trusts.",
+                    "Show the node's certificate and the certificates of the CAs"
+                            + " that it trusts.",
             footer = {"  selvedge cert view", "  selvedge cert view edge1.crt -o json"})
     int view(
-            @Mixin InstalledNode node,
+            @Mixin NodeConfigOption node,
             @Mixin OutputOption output,
-            @Parameters(arity = "0..1", paramLabel = "FILE", description = "PEM certificate to show instead of the node's certificates.")
+            @Parameters(
+                            arity = "0..1",
+                            paramLabel = "FILE",
+                            description =
+                                    "PEM certificate to show instead of the node's certificates.")
                     @Nullable Path file)
             throws IOException, GeneralSecurityException {
         var certificates = new ArrayList<>(List.of(certificate(node, file)));
         if (file == null) {
-            certificates.addAll(believed(node));
+            certificates.addAll(trustedCas(node));
         }
         var all = new ArrayList<Map<String, Object>>();
         var table = new Table("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
         for (var certificate : certificates) {
             all.add(fields(certificate));
-            var shown = new JsonView(all.getLast());
+            var json = new JsonView(all.getLast());
             table.row(
-                    shown.text("subject"),
-                    shown.text("issuer"),
-                    shown.flag("ca") ? "yes" : "",
-                    shown.list("names"),
-                    shown.text("key"),
-                    shown.time("notBefore"),
-                    certificate.getNotAfter().toInstant().equals(Certificates.NEVER)
+                    json.text("subject"),
+                    json.text("issuer"),
+                    json.flag("ca") ? "yes" : "",
+                    json.list("names"),
+                    json.text("key"),
+                    json.time("notBefore"),
+                    certificate.getNotAfter().toInstant().equals(Certificates.NO_EXPIRY)
                             ? "never expires"
-                            : shown.time("notAfter"));
+                            : json.time("notAfter"));
         }
         output.print(
                 spec.commandLine().getOut(), table::toString, () -> Map.of("certificates", all));
@@ -85,41 +93,51 @@ final class CertCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Verify the node's certificate. Checks that a trusted CA signed it," + " that it is within its validity period,",
-                "and that it matches the node's key and fabric address. Exits with" + " 1 if a check fails."
+                "Verify the node's certificate. Checks that a trusted CA signed it,"
+                        + " that it is within its validity period,",
+                "and that it matches the node's key and fabric address. Exits with"
+                        + " 1 if a check fails."
             },
             footer = {"  selvedge cert verify", "  selvedge cert verify edge1.crt"})
     int verify(
-            @Mixin InstalledNode node,
+            @Mixin NodeConfigOption node,
             @Parameters(
                             arity = "0..1",
                             paramLabel = "FILE",
-                            description = "PEM certificate of another node to verify instead." + " Only its CA and validity period are checked.")
+                            description =
+                                    "PEM certificate of another node to verify instead."
+                                            + " Only its CA and validity period are checked.")
                     @Nullable Path file)
             throws IOException, GeneralSecurityException {
         var certificate = certificate(node, file);
-        var wrong = new ArrayList<String>();
-        if (believed(node).stream().noneMatch(issuer -> Certificates.isOf(certificate, issuer))) {
-            wrong.add("the certificate is not signed by a CA that this node trusts");
+        var problems = new ArrayList<String>();
+        if (trustedCas(node).stream()
+                .noneMatch(issuer -> Certificates.isIssuedBy(certificate, issuer))) {
+            problems.add("the certificate is not signed by a CA that this node trusts");
         }
         var now = Instant.now();
         if (now.isAfter(certificate.getNotAfter().toInstant())) {
-            wrong.add("the certificate has expired; it is renewed automatically when the" + " authority can reach its node");
+            problems.add(
+                    "the certificate has expired; it is renewed automatically when the"
+                            + " authority can reach its node");
         } else if (now.isBefore(certificate.getNotBefore().toInstant())) {
-            wrong.add("the certificate's validity period has not started yet: check this host's clock");
+            problems.add(
+                    "the certificate's validity period has not started yet: check this host's clock");
         }
         if (file == null) {
-            var grant = Identity.load(node.settings().enrolment()).grant();
+            var grant = Identity.load(node.settings().enrollment()).grant();
             if (!IkeKeys.ikeKey(certificate.getPublicKey()).equals(grant.ikeKey())
-                    || !isFor(certificate, grant.fabricAddress())) {
-                wrong.add(
-                        "the certificate does not match the key and fabric address" + " in this node's grant: join the node again with 'selvedge" + " join'");
+                    || !hasAddress(certificate, grant.fabricAddress())) {
+                problems.add(
+                        "the certificate does not match the key and fabric address"
+                                + " in this node's grant: join the node again with 'selvedge"
+                                + " join'");
             }
         }
         var subject = certificate.getSubjectX500Principal().getName();
-        if (!wrong.isEmpty()) {
+        if (!problems.isEmpty()) {
             throw new CommandException(
-                    ExitCode.FAILED, subject + " is not valid: " + String.join("; ", wrong));
+                    ExitCode.FAILED, subject + " is not valid: " + String.join("; ", problems));
         }
         CommandSummary.print(spec.commandLine().getOut(), subject + " is valid");
         return ExitCode.DONE.code();
@@ -139,11 +157,11 @@ final class CertCommand extends CommandGroup {
         return fields;
     }
 
-    private static boolean isFor(X509Certificate certificate, IpAddress address)
+    private static boolean hasAddress(X509Certificate certificate, IpAddress address)
             throws GeneralSecurityException {
         return names(certificate)
                 .anyMatch(name ->
-                        ADDRESS.equals(name.get(0))
+                        SAN_IP_ADDRESS.equals(name.get(0))
                                 && IpAddress.parse(String.valueOf(name.get(1))).equals(address));
     }
 
@@ -153,22 +171,22 @@ final class CertCommand extends CommandGroup {
                 .flatMap(Collection::stream);
     }
 
-    private static X509Certificate certificate(InstalledNode node, @Nullable Path file)
+    private static X509Certificate certificate(NodeConfigOption node, @Nullable Path file)
             throws IOException, GeneralSecurityException {
         if (file != null) {
-            return Certificates.fromPem(BoundedFile.text(file, SecretFile.KEY_MAX));
+            return Certificates.fromPem(BoundedFile.text(file, SecretFile.MAX_KEY_BYTES));
         }
-        var stores = TlsStores.in(node.settings().enrolment());
-        return in(stores.keyStore(), stores).getFirst();
+        var stores = TlsStores.in(node.settings().enrollment());
+        return readStore(stores.keyStore(), stores).getFirst();
     }
 
-    private static List<X509Certificate> believed(InstalledNode node)
+    private static List<X509Certificate> trustedCas(NodeConfigOption node)
             throws IOException, GeneralSecurityException {
-        var stores = TlsStores.in(node.settings().enrolment());
-        return in(stores.trustStore(), stores);
+        var stores = TlsStores.in(node.settings().enrollment());
+        return readStore(stores.trustStore(), stores);
     }
 
-    private static List<X509Certificate> in(Path file, TlsStores stores)
+    private static List<X509Certificate> readStore(Path file, TlsStores stores)
             throws IOException, GeneralSecurityException {
         var store = KeyStore.getInstance(file.toFile(), stores.password().toCharArray());
         var certificates = new ArrayList<X509Certificate>();

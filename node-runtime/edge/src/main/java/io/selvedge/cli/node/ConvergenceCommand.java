@@ -21,13 +21,17 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge convergence}, which shows which nodes have applied the desired state and how long changes take to propagate.
+ * Implements {@code selvedge convergence}, which shows which nodes have applied the desired state
+ * and how long changes take to propagate.
  */
 @Command(
         name = "convergence",
         description = {
-            "Show configuration propagation latency per site and list out-of-date" + " nodes. Latency is measured until a change is applied to the kernel" + " and until the tunnels are healthy again.",
-            "With CHANGE, show which nodes have applied that change. On an edge" + " node, only that node is shown.",
+            "Show configuration propagation latency per site and list out-of-date"
+                    + " nodes. Latency is measured until a change is applied to the kernel"
+                    + " and until the tunnels are healthy again.",
+            "With CHANGE, show which nodes have applied that change. On an edge"
+                    + " node, only that node is shown.",
             "Exits with 1 if a node is out of date or does not respond."
         },
         footer = {
@@ -42,7 +46,8 @@ public final class ConvergenceCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "CHANGE",
-            description = "ID or ID prefix of one of the last 16 changes, as printed by 'selvedge apply'.")
+            description =
+                    "ID or ID prefix of one of the last 16 changes, as printed by 'selvedge apply'.")
     private @Nullable String change;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -57,19 +62,23 @@ public final class ConvergenceCommand implements Callable<Integer> {
         if (change != null) {
             parameters.put("change", change);
         }
-        var answer = new JsonView(api.ask("convergence", parameters));
+        var answer = new JsonView(api.query("convergence", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        boolean all =
+        boolean converged =
                 answer.objects("nodes").stream()
                         .allMatch(node -> node.text("state").equals("healthy"));
-        return (all ? ExitCode.DONE : ExitCode.FAILED).code();
+        return (converged ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
     private String text(JsonView answer) {
         var sites = answer.objects("sites");
         var nodes = answer.objects("nodes");
-        var listed = nodes.isEmpty() ? "" : (change == null ? behind(nodes) : timed(nodes)) + "\n";
-        return "%s\n%s%s\n".formatted(sites(sites), listed, sum(answer.object("change"), sites));
+        var listed =
+                nodes.isEmpty()
+                        ? ""
+                        : (change == null ? outdatedTable(nodes) : latencyTable(nodes)) + "\n";
+        return "%s\n%s%s\n"
+                .formatted(sites(sites), listed, summary(answer.object("change"), sites));
     }
 
     private static Table sites(List<JsonView> sites) {
@@ -84,15 +93,15 @@ public final class ConvergenceCommand implements Callable<Integer> {
                         "P99");
         for (var site : sites) {
             var kernel = times(site, "toKernel");
-            var carries = times(site, "toHealthy");
+            var toHealthy = times(site, "toHealthy");
             table.row(
                     site.text("site"),
                     "%d of %d".formatted(site.number("healthy"), site.number("nodes")),
                     kernel.text("changes"),
-                    within(kernel, "p50Seconds"),
-                    within(kernel, "p99Seconds"),
-                    within(carries, "p50Seconds"),
-                    within(carries, "p99Seconds"));
+                    percentileCell(kernel, "p50Seconds"),
+                    percentileCell(kernel, "p99Seconds"),
+                    percentileCell(toHealthy, "p50Seconds"),
+                    percentileCell(toHealthy, "p99Seconds"));
         }
         return table;
     }
@@ -104,7 +113,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
     /**
      * Formats a latency percentile as a table cell. The cell is empty if no change was measured.
      */
-    private static String within(JsonView times, String field) {
+    private static String percentileCell(JsonView times, String field) {
         return times.number("changes") == 0 || times.fields().get(field) != null
                 ? seconds(times, field)
                 : "> 300 s";
@@ -120,7 +129,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 : String.format(Locale.ROOT, "%.1f s", seconds);
     }
 
-    private static Table behind(List<JsonView> nodes) {
+    private static Table outdatedTable(List<JsonView> nodes) {
         var table = new Table("NODE", "SITE", "STATE", "DESIRED", "APPLIED", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
@@ -135,7 +144,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static Table timed(List<JsonView> nodes) {
+    private static Table latencyTable(List<JsonView> nodes) {
         var table =
                 new Table("NODE", "SITE", "STATE", "TO KERNEL", "TO HEALTHY", "SINCE", "REASON");
         for (var node : nodes) {
@@ -151,7 +160,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return table;
     }
 
-    private static String sum(@Nullable JsonView change, List<JsonView> sites) {
+    private static String summary(@Nullable JsonView change, List<JsonView> sites) {
         if (change == null) {
             return "%d of %d nodes have converged to the desired state"
                     .formatted(

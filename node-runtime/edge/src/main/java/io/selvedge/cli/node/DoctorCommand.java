@@ -17,12 +17,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge doctor}, which collects and prints the results of every node's health checks.
+ * Implements {@code selvedge doctor}, which collects and prints the results of every node's health
+ * checks.
  */
 @Command(
         name = "doctor",
         description = {
-            "Run health checks on all nodes and list the problems. Errors are" + " marked with '!', and warnings about things that work but not as" + " planned with '-'.",
+            "Run health checks on all nodes and list the problems. Errors are"
+                    + " marked with '!', and warnings about things that work but not as"
+                    + " planned with '-'.",
             "On an edge node, only that node is checked. Exits with 1 if there is an error."
         },
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})
@@ -37,23 +40,23 @@ public final class DoctorCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var answer = new JsonView(api.ask("checks", new LinkedHashMap<>()));
+        var answer = new JsonView(api.query("checks", new LinkedHashMap<>()));
         var nodes = answer.objects("nodes");
         var problems = answer.texts("problems");
         output.print(spec.commandLine().getOut(), () -> text(nodes, problems), answer::fields);
-        return (problems.isEmpty() && nodes.stream().allMatch(DoctorCommand::isWell)
+        return (problems.isEmpty() && nodes.stream().allMatch(DoctorCommand::isHealthy)
                         ? ExitCode.DONE
                         : ExitCode.FAILED)
                 .code();
     }
 
-    private static boolean isWell(JsonView node) {
+    private static boolean isHealthy(JsonView node) {
         return node.text("health").equals("healthy") && node.flag("current");
     }
 
     private static String text(List<JsonView> nodes, List<String> problems) {
         var table = new Table("NODE", "HEALTH", "TUNNELS", "RECORDS");
-        var wrong = new StringBuilder();
+        var findings = new StringBuilder();
         for (var node : nodes) {
             var name = node.text("node");
             var problem = node.text("problem");
@@ -65,25 +68,29 @@ public final class DoctorCommand implements Callable<Integer> {
                                     .formatted(node.number("healthy"), node.number("tunnels"))
                             : "",
                     problem.isEmpty() ? node.flag("current") ? "synced" : "outdated" : "");
-            wrong.append(problem.isEmpty() ? "" : "! %s%n".formatted(problem));
+            findings.append(problem.isEmpty() ? "" : "! %s%n".formatted(problem));
             if (problem.isEmpty() && !node.flag("current")) {
-                wrong.append(
-                        ("! %s: the node has not applied the latest records yet;" + " this is normal for a few seconds after a change%n")
+                findings.append(
+                        ("! %s: the node has not applied the latest records yet;"
+                                        + " this is normal for a few seconds after a change%n")
                                 .formatted(name));
             }
-            node.texts("errors").forEach(each -> wrong.append("! %s: %s%n".formatted(name, each)));
-            node.texts("warnings").forEach(each -> wrong.append("- %s: %s%n".formatted(name, each)));
+            node.texts("errors")
+                    .forEach(each -> findings.append("! %s: %s%n".formatted(name, each)));
+            node.texts("warnings")
+                    .forEach(each -> findings.append("- %s: %s%n".formatted(name, each)));
         }
-        long well = nodes.stream().filter(DoctorCommand::isWell).count();
-        problems.forEach(each -> wrong.append("! %s%n".formatted(each)));
+        long healthy = nodes.stream().filter(DoctorCommand::isHealthy).count();
+        problems.forEach(each -> findings.append("! %s%n".formatted(each)));
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(
                         table,
-                        wrong,
-                        well,
+                        findings,
+                        healthy,
                         nodes.size(),
                         problems.isEmpty()
                                 ? ""
-                                : ", but part of the desired state was not accepted;" + " for details, run: selvedge get");
+                                : ", but part of the desired state was not accepted;"
+                                        + " for details, run: selvedge get");
     }
 }

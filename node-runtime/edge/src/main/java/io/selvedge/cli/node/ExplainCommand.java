@@ -11,39 +11,45 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code selvedge explain}, which shows each step that traffic depends on between the pods of two nodes.
+ * Implements {@code selvedge explain}, which shows each step that traffic depends on between the
+ * pods of two nodes.
  */
 @Command(
         name = "explain",
         description = {
-            "Explain why pods on node A can or cannot reach pods on node B. Lists" + " each link of the path, such as the route, the tunnel and the" + " firewall, with the records that configure it,",
+            "Explain why pods on node A can or cannot reach pods on node B. Lists"
+                    + " each link of the path, such as the route, the tunnel and the"
+                    + " firewall, with the records that configure it,",
             "as reported by both nodes. Exits with 1 if a link is broken."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
-public final class ExplainCommand extends PairCommand {
+public final class ExplainCommand extends ConnectivityCommand {
     public ExplainCommand(FabricApi api) {
         super(api);
     }
 
     @Override
     String text(JsonView answer) {
-        return news(new JsonView(Map.of()), answer);
+        return formatUpdate(new JsonView(Map.of()), answer);
     }
 
     @Override
-    String news(JsonView first, JsonView last) {
-        var said = new HashSet<String>();
+    String formatUpdate(JsonView first, JsonView last) {
+        var printed = new HashSet<String>();
         first.objects("paths")
-                .forEach(way -> way.objects("links").forEach(link -> said.add(gist(way, link))));
+                .forEach(direction ->
+                        direction
+                                .objects("links")
+                                .forEach(link -> printed.add(changeKey(direction, link))));
         var text = new StringBuilder();
-        for (var way : last.objects("paths")) {
+        for (var direction : last.objects("paths")) {
             var links =
-                    way.objects("links").stream()
-                            .filter(link -> !said.contains(gist(way, link)))
+                    direction.objects("links").stream()
+                            .filter(link -> !printed.contains(changeKey(direction, link)))
                             .toList();
-            var problem = way.text("problem");
+            var problem = direction.text("problem");
             if (!links.isEmpty() || !problem.isEmpty()) {
-                text.append(text.isEmpty() ? "" : "\n").append(title(way)).append('\n');
+                text.append(text.isEmpty() ? "" : "\n").append(title(direction)).append('\n');
                 text.append(links.isEmpty() ? "" : table(links));
                 text.append(problem.isEmpty() ? "" : "! " + problem + "\n");
             }
@@ -52,12 +58,13 @@ public final class ExplainCommand extends PairCommand {
     }
 
     /**
-     * Returns a key for detecting whether a link has changed. The key omits the link's message, because the message contains elapsed times.
+     * Returns a key for detecting whether a link has changed. The key omits the link's message,
+     * because the message contains elapsed times.
      */
-    private static String gist(JsonView way, JsonView link) {
+    private static String changeKey(JsonView direction, JsonView link) {
         return String.join(
                 "|",
-                title(way),
+                title(direction),
                 link.text("link"),
                 link.text("state"),
                 link.list("records"),
@@ -69,7 +76,10 @@ public final class ExplainCommand extends PairCommand {
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(
-                    link.text("link"), link.text("state"), link.text("message"), link.list("records"));
+                    link.text("link"),
+                    link.text("state"),
+                    link.text("message"),
+                    link.list("records"));
             var fix = link.text("fix");
             fixes.append(fix.isEmpty() ? "" : "  - %s: %s\n".formatted(link.text("link"), fix));
         }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.Failure;
 import io.selvedge.cli.support.WaitOption;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,29 +20,35 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * The parsed arguments of a {@code status}, {@code explain} or {@code why-not} command in its most common form.
- * <p>Starting picocli takes longer than answering these commands, so this class parses them by hand. Any other syntax, and every usage error, is left to picocli.
+ * The parsed arguments of a {@code status}, {@code explain} or {@code why-not} command in its most
+ * common form.
+ *
+ * <p>Starting picocli takes longer than answering these commands, so this class parses them by
+ * hand. Any other syntax, and every usage error, is left to picocli.
+ *
  * @param nodes the positional arguments, exactly as many as the command takes
- * @param whom the values of the options that select the node to query, in the order of {@link #WHOM}
+ * @param targetOptions the values of the options that select the node to query, in the order of
+ *     {@link #TARGET_OPTIONS}
  */
 public record FastPathArgs(
         String command,
         List<String> nodes,
-        Map<String, String> whom,
+        Map<String, String> targetOptions,
         boolean json,
-        boolean hurried) {
-    private static final Map<String, Integer> NODES =
+        boolean noWait) {
+    private static final Map<String, Integer> ARGUMENT_COUNTS =
             Map.of("status", 0, "explain", 2, "why-not", 2);
-    private static final List<String> WHOM = List.of("--lab", "--config", "--socket");
+    private static final List<String> TARGET_OPTIONS = List.of("--lab", "--config", "--socket");
     private static final Set<String> FORMATS = Set.of("text", "json");
 
     /**
-     * The target options accepted by the commands that hints most often mention. For other commands, the options are looked up with picocli.
+     * The target options accepted by the commands that hints most often mention. For other
+     * commands, the options are looked up with picocli.
      */
-    private static final Map<String, Set<String>> HINTED =
+    private static final Map<String, Set<String>> HINT_OPTIONS =
             Map.of(
                     "doctor",
-                    Set.copyOf(WHOM),
+                    Set.copyOf(TARGET_OPTIONS),
                     "get",
                     Set.of("--lab", "--config"),
                     "apply",
@@ -50,65 +56,63 @@ public record FastPathArgs(
                     "nodes",
                     Set.of("--lab", "--config"));
 
-    /**
-     * A command that is ready to run: it prints its result and returns the exit code.
-     */
+    /** A command that is ready to run: it prints its result and returns the exit code. */
     @FunctionalInterface
-    public interface Answer {
+    public interface Action {
         ExitCode print(PrintWriter out) throws IOException;
     }
 
-    /**
-     * Parses the command line, or returns null if it has to be parsed by picocli.
-     */
+    /** Parses the command line, or returns null if it has to be parsed by picocli. */
     public static @Nullable FastPathArgs of(String... args) {
-        var wanted = args.length == 0 ? null : NODES.get(args[0]);
-        if (wanted == null) {
+        var argumentCount = args.length == 0 ? null : ARGUMENT_COUNTS.get(args[0]);
+        if (argumentCount == null) {
             return null;
         }
         var nodes = new ArrayList<String>();
         var options = new LinkedHashMap<String, String>();
-        boolean hurried = false;
+        boolean noWait = false;
         for (int i = 1; i < args.length; i++) {
-            if (isWord(args[i])) {
+            if (isValue(args[i])) {
                 nodes.add(args[i]);
-            } else if (args[i].equals(WaitOption.NAME) && !hurried) {
-                hurried = true;
+            } else if (args[i].equals(WaitOption.NAME) && !noWait) {
+                noWait = true;
             } else if (i + 1 == args.length
-                    || !isWord(args[i + 1])
+                    || !isValue(args[i + 1])
                     || options.put(args[i], args[++i]) != null) {
                 return null;
             }
         }
         var format = options.getOrDefault("-o", "text");
         options.remove("-o");
-        var whom = new LinkedHashMap<String, String>();
-        for (var name : WHOM) {
+        var targetOptions = new LinkedHashMap<String, String>();
+        for (var name : TARGET_OPTIONS) {
             if (options.containsKey(name)) {
-                whom.put(name, options.remove(name));
+                targetOptions.put(name, options.remove(name));
             }
         }
-        return options.isEmpty() && nodes.size() == wanted && FORMATS.contains(format)
+        return options.isEmpty() && nodes.size() == argumentCount && FORMATS.contains(format)
                 ? new FastPathArgs(
                         args[0],
                         List.copyOf(nodes),
-                        Collections.unmodifiableMap(whom),
+                        Collections.unmodifiableMap(targetOptions),
                         format.equals("json"),
-                        hurried)
+                        noWait)
                 : null;
     }
 
     /**
-     * Returns whether an argument is a plain value. Picocli treats an argument that starts with {@code @} as the name of a file with more arguments.
+     * Returns whether an argument is a plain value. Picocli treats an argument that starts with
+     * {@code @} as the name of a file with more arguments.
      */
-    private static boolean isWord(String argument) {
+    private static boolean isValue(String argument) {
         return !argument.isEmpty() && !argument.startsWith("-") && !argument.startsWith("@");
     }
 
     /**
-     * Returns the command to run for these arguments, or null to fall back to picocli. An invalid path also gives null, so that picocli can report the offending option.
+     * Returns the command to run for these arguments, or null to fall back to picocli. An invalid
+     * path also gives null, so that picocli can report the offending option.
      */
-    public @Nullable Answer answer(Function<FastPathArgs, @Nullable Answer> answers) {
+    public @Nullable Action answer(Function<FastPathArgs, @Nullable Action> answers) {
         try {
             return answers.apply(this);
         } catch (InvalidPathException _) {
@@ -118,22 +122,27 @@ public record FastPathArgs(
 
     /**
      * Runs the command and prints its result or error in the same format as any other command.
-     * @param commands returns a root command that has the named subcommand; used to complete the commands mentioned in the output
+     *
+     * @param commands returns a root command that has the named subcommand; used to complete the
+     *     commands mentioned in the output
      * @return the process exit code
      */
     public int print(
-            Answer answer,
+            Action answer,
             PrintWriter out,
             PrintWriter err,
             Function<String, CommandLine> commands) {
         Function<List<String>, Set<String>> options =
                 words ->
                         Objects.requireNonNullElseGet(
-                                HINTED.get(words.get(1)), () -> Hints.options(words, commands));
+                                HINT_OPTIONS.get(words.get(1)),
+                                () -> CommandHintWriter.options(words, commands));
         try {
-            return answer.print(json ? out : Hints.completing(out, whom, options)).code();
+            return answer.print(json ? out : CommandHintWriter.wrap(out, targetOptions, options))
+                    .code();
         } catch (IOException | RuntimeException failed) {
-            return Failure.print(failed, Hints.completing(err, whom, options));
+            return CommandFailure.print(
+                    failed, CommandHintWriter.wrap(err, targetOptions, options));
         }
     }
 }

@@ -10,7 +10,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge help}, which prints the same text as a command's {@code --help} option.
+ * Implements {@code selvedge help}, which prints the same text as a command's {@code --help}
+ * option.
  */
 @Command(
         name = "help",
@@ -19,7 +20,10 @@ import picocli.CommandLine.Spec;
 final class HelpCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Command to show help for (default: list all commands).")
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "COMMAND",
+            description = "Command to show help for (default: list all commands).")
     private List<String> names = List.of();
 
     @Override

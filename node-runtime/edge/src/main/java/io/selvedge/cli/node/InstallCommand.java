@@ -4,12 +4,12 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.node.install.Installation;
+import io.selvedge.node.install.HostInstallation;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostConfig;
-import io.selvedge.process.NodeProgram;
-import io.selvedge.process.Units;
+import io.selvedge.process.NodeLauncher;
+import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,58 +21,66 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge node install}, which installs the systemd units that load the boot-time firewall and start the node agent.
+ * Implements {@code selvedge node install}, which installs the systemd units that load the
+ * boot-time firewall and start the node agent.
  */
 @Command(
         name = "install",
         description = {
-            "Install the systemd units that start the node agent at boot. Also" + " installs a boot-time firewall that is loaded before the network or" + " any pod starts,",
-            "so pod traffic never leaves the host unencrypted. Nothing is started:" + " reboot, or run the printed commands."
+            "Install the systemd units that start the node agent at boot. Also"
+                    + " installs a boot-time firewall that is loaded before the network or"
+                    + " any pod starts,",
+            "so pod traffic never leaves the host unencrypted. Nothing is started:"
+                    + " reboot, or run the printed commands."
         },
         footer = {
             "  selvedge node install",
             "  selvedge node install --config /etc/selvedge/node.conf --root /mnt/image"
         })
 final class InstallCommand implements Callable<Integer> {
-    private static final Path HERE = Path.of("/");
+    private static final Path LOCAL_ROOT = Path.of("/");
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Mixin private InstalledNode node = new InstalledNode();
+    @Mixin private NodeConfigOption node = new NodeConfigOption();
 
     @Option(
             names = "--root",
             paramLabel = "DIR",
             defaultValue = "/",
             description = {
-                "Install into the root directory of an offline host, such as a" + " mounted image. It must contain all files that the configuration" + " refers to,",
+                "Install into the root directory of an offline host, such as a"
+                        + " mounted image. It must contain all files that the configuration"
+                        + " refers to,",
                 "and have the JVM and the Selvedge jars at the same paths as this host."
             })
-    private Path root = HERE;
+    private Path root = LOCAL_ROOT;
 
     @Override
     public Integer call() throws IOException {
-        var settings = NodeSettings.load(below(node.config()));
-        var enrolment = below(settings.enrolment().toAbsolutePath());
-        var program = NodeProgram.own();
-        var command = program.command(Identity.load(enrolment), node.config());
-        var filter = Installation.bootFilterFile(settings);
-        var there = below(filter);
-        if (!Files.exists(there)) {
-            AtomicFile.write(there, Installation.bootFilter(settings, enrolment));
+        var settings = NodeSettings.load(underRoot(node.config()));
+        var enrollment = underRoot(settings.enrollment().toAbsolutePath());
+        var program = NodeLauncher.current();
+        var command = program.command(Identity.load(enrollment), node.config());
+        var filter = HostInstallation.bootFilterFile(settings);
+        var filterFile = underRoot(filter);
+        if (!Files.exists(filterFile)) {
+            AtomicFile.write(filterFile, HostInstallation.bootFilter(settings, enrollment));
         }
         var leases = settings.cniIpamDir().resolve(HostConfig.NETWORK);
-        var units = new Units(root);
+        var units = new SystemdUnits(root);
         units.write(filter, leases, command);
         var out = spec.commandLine().getOut();
-        var replaced = units.replaced();
+        var replaced = units.suppressedUnits();
         if (!replaced.isEmpty()) {
             out.printf(
-                    "%s will no longer start at boot, because Selvedge's IKE daemon" + " needs UDP ports 500 and 4500; any VPN that depends on it will" + " stop working%n",
+                    "%s will no longer start at boot, because Selvedge's IKE daemon"
+                            + " needs UDP ports 500 and 4500; any VPN that depends on it will"
+                            + " stop working%n",
                     String.join(", ", replaced));
         }
         var done = "installed under %s: the node agent will start at each boot".formatted(root);
-        if (root.equals(HERE)) {
+        if (root.equals(LOCAL_ROOT)) {
             CommandSummary.print(
                     out,
                     done,
@@ -81,12 +89,15 @@ final class InstallCommand implements Callable<Integer> {
                     "to check its status: systemctl status selvedge");
         } else {
             CommandSummary.print(
-                    out, done, "the directory %s must also exist on the target host".formatted(program.dist()));
+                    out,
+                    done,
+                    "the directory %s must also exist on the target host"
+                            .formatted(program.dist()));
         }
         return 0;
     }
 
-    private Path below(Path absolute) {
-        return root.resolve(HERE.relativize(absolute));
+    private Path underRoot(Path absolute) {
+        return root.resolve(LOCAL_ROOT.relativize(absolute));
     }
 }

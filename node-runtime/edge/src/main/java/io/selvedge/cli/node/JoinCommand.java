@@ -9,8 +9,8 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinEndpoint;
-import io.selvedge.join.JoinRefused;
-import io.selvedge.join.TokenJoining;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.TokenJoin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.node.settings.Identity;
@@ -31,19 +31,23 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge join}, which enrolls this host as a node using an invitation or a Kubernetes token.
+ * Implements {@code selvedge join}, which enrolls this host as a node using an invitation or a
+ * Kubernetes token.
  */
 @Command(
         name = "join",
         description = {
-            "Join this host to a fabric using an invitation. The private keys are" + " generated locally and never leave the host.",
-            "A configuration file is written next to the key directory unless it" + " already exists.",
+            "Join this host to a fabric using an invitation. The private keys are"
+                    + " generated locally and never leave the host.",
+            "A configuration file is written next to the key directory unless it"
+                    + " already exists.",
             "If the command is interrupted, run it again to resume."
         },
         footer = {
             "With the invitation that 'selvedge invite' printed on the cloud node:",
             "  selvedge join selvedge-join-bm9kZT1lZGdlOQ",
-            "Read the invitation from standard input, to hide it from other users" + " of this host:",
+            "Read the invitation from standard input, to hide it from other users"
+                    + " of this host:",
             "  selvedge join -",
             "In a pod on an edge node, with the output of 'selvedge invite --tokens':",
             "  selvedge join selvedge-join-YXNrPTE5Mg --token-file /var/run/secrets/selvedge/token"
@@ -53,7 +57,9 @@ public final class JoinCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "INVITATION",
-            description = "Invitation printed by 'selvedge invite', or '-' to read it from" + " standard input.")
+            description =
+                    "Invitation printed by 'selvedge invite', or '-' to read it from"
+                            + " standard input.")
     private String token = "";
 
     @Option(
@@ -61,85 +67,99 @@ public final class JoinCommand implements Callable<Integer> {
             paramLabel = "DIR",
             defaultValue = "/etc/selvedge/enrolment",
             description =
-                    "Directory to create for the node's keys, certificates and" + " initial records (default: ${DEFAULT-VALUE}).")
-    private Path folder = Path.of("");
+                    "Directory to create for the node's keys, certificates and"
+                            + " initial records (default: ${DEFAULT-VALUE}).")
+    private Path directory = Path.of("");
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
             description =
-                    "Join as the Node that the Kubernetes service account token in" + " FILE is bound to. Does nothing if the host has already joined" + " as that Node.")
+                    "Join as the Node that the Kubernetes service account token in"
+                            + " FILE is bound to. Does nothing if the host has already joined"
+                            + " as that Node.")
     private @Nullable Path tokenFile;
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException {
-        var text = token.equals("-") ? typed() : token;
-        var entrance = JoinEndpoint.parse(text);
+        var text = token.equals("-") ? readStdin() : token;
+        var endpoint = JoinEndpoint.parse(text);
         try {
             if (tokenFile == null) {
-                var joining = new InvitationJoin(Invitation.parse(text), folder);
-                setUp(entrance, Files.exists(folder) ? granted(joining) : joining.join());
-                joining.settle();
+                var joining = new InvitationJoin(Invitation.parse(text), directory);
+                finishSetup(
+                        endpoint,
+                        Files.exists(directory) ? existingGrant(joining) : joining.join());
+                joining.complete();
             } else {
-                setUp(entrance, new TokenJoining(entrance, tokenFile, folder).join());
+                finishSetup(endpoint, new TokenJoin(endpoint, tokenFile, directory).join());
             }
             return ExitCode.DONE.code();
-        } catch (JoinRefused refused) {
+        } catch (JoinRejectedException rejected) {
             throw new CommandException(
-                    ExitCode.REFUSED, String.valueOf(refused.getMessage()), refused);
+                    ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
         }
     }
 
-    private void setUp(JoinEndpoint entrance, NodeGrant grant) throws IOException {
+    private void finishSetup(JoinEndpoint endpoint, NodeGrant grant) throws IOException {
         var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
         var roles = grant.roles().stream().map(Role::toString).collect(Collectors.joining(" "));
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                ("this host joined as node %s of fabric %s (roles: %s, fabric" + " address: %s); its keys are in %s")
+                ("this host joined as node %s of fabric %s (roles: %s, fabric"
+                                + " address: %s); its keys are in %s")
                         .formatted(
                                 grant.name(),
-                                entrance.fabric(),
+                                endpoint.fabric(),
                                 roles,
                                 grant.fabricAddress(),
-                                folder),
+                                directory),
                 next.toArray(String[]::new));
     }
 
     /**
-     * Returns the existing grant if an earlier run with the same invitation was interrupted before it wrote the configuration file.
+     * Returns the existing grant if an earlier run with the same invitation was interrupted before
+     * it wrote the configuration file.
+     *
      * @throws CommandException if the host was enrolled in another way
      */
-    private NodeGrant granted(InvitationJoin joining) throws IOException {
-        if (joining.isFulfilled()) {
-            return Identity.load(folder).grant();
+    private NodeGrant existingGrant(InvitationJoin joining) throws IOException {
+        if (joining.isJoined()) {
+            return Identity.load(directory).grant();
         }
         throw new CommandException(
                 ExitCode.FAILED,
-                ("this host is already enrolled, because %s exists: if the node's" + " keys were revoked, remove that directory and run the command" + " again")
-                        .formatted(folder));
+                ("this host is already enrolled, because %s exists: if the node's"
+                                + " keys were revoked, remove that directory and run the command"
+                                + " again")
+                        .formatted(directory));
     }
 
     private Path config() {
-        return folder.toAbsolutePath().resolveSibling("node.conf");
+        return directory.toAbsolutePath().resolveSibling("node.conf");
     }
 
     private List<String> next(String node, boolean cloud) throws IOException {
         var next = new ArrayList<String>();
         if (cloud) {
             next.add(
-                    ("a cloud node also needs the authority's key, which invitations" + " do not include: copy authority.key from another cloud node to" + " %s over a secure channel")
-                            .formatted(folder));
+                    ("a cloud node also needs the authority's key, which invitations"
+                                    + " do not include: copy authority.key from another cloud node to"
+                                    + " %s over a secure channel")
+                            .formatted(directory));
         }
         var config = config();
         var settings =
                 "selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrolment = \"%s\" }"
-                        .formatted(node, folder.toAbsolutePath());
+                        .formatted(node, directory.toAbsolutePath());
         if (!Files.exists(config)) {
             AtomicFile.write(config, settings + "\n");
-        } else if (!isFor(node, config)) {
-            next.add("%s already exists and was not changed; it must contain: %s".formatted(config, settings));
+        } else if (!isConfigFor(node, config)) {
+            next.add(
+                    "%s already exists and was not changed; it must contain: %s"
+                            .formatted(config, settings));
         }
         next.add("to start the node at each boot: selvedge node install --config " + config);
         return next;
@@ -148,17 +168,17 @@ public final class JoinCommand implements Callable<Integer> {
     /**
      * Returns whether an existing configuration file has this node's name and enrollment directory.
      */
-    private boolean isFor(String node, Path config) {
+    private boolean isConfigFor(String node, Path config) {
         try {
             var settings = NodeSettings.load(config);
             return settings.name().equals(node)
-                    && settings.enrolment().toAbsolutePath().equals(folder.toAbsolutePath());
-        } catch (IllegalArgumentException wrong) {
+                    && settings.enrollment().toAbsolutePath().equals(directory.toAbsolutePath());
+        } catch (IllegalArgumentException invalid) {
             return false;
         }
     }
 
-    private static String typed() throws IOException {
+    private static String readStdin() throws IOException {
         return new String(System.in.readNBytes(TOKEN_MAX), StandardCharsets.UTF_8);
     }
 }

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A set of subcommands that are instantiated by name, on demand. A single factory function creates all of them, because linking a constructor reference per command would take longer at startup than most commands take to run.
+ * A set of subcommands that are instantiated by name, on demand. A single factory function creates
+ * all of them, because linking a constructor reference per command would take longer at startup
+ * than most commands take to run.
  */
-public record NamedCommands(List<String> names, Function<String, Object> make) {
-    /**
-     * The empty set, for a CLI that has only the commands of a node's host.
-     */
+public record NamedCommands(List<String> names, Function<String, Object> factory) {
+    /** The empty set, for a CLI that has only the commands of a node's host. */
     public static final NamedCommands NONE =
             new NamedCommands(
                     List.of(),
@@ -23,9 +23,7 @@ public record NamedCommands(List<String> names, Function<String, Object> make) {
         names = List.copyOf(names);
     }
 
-    /**
-     * Returns the exception to throw for an unknown command name.
-     */
+    /** Returns the exception to throw for an unknown command name. */
     public static IllegalArgumentException unknown(String name) {
         return new IllegalArgumentException("unknown command: " + name);
     }

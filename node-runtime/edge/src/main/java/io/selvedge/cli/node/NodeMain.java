@@ -23,14 +23,16 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * The entry point of the {@code selvedge} command on a node's host. Errors are printed on one line, without a stack trace unless {@code -Dselvedge.trace=true} is set, and the process exits with an {@link io.selvedge.cli.support.ExitCode}.
+ * The entry point of the {@code selvedge} command on a node's host. Errors are printed on one line,
+ * without a stack trace unless {@code -Dselvedge.trace=true} is set, and the process exits with an
+ * {@link io.selvedge.cli.support.ExitCode}.
  */
 @Command(
         name = "selvedge",
         description = "Secure container networking for Kubernetes at the edge.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class NodeMain extends CommandGroup {
-    private static final List<String> OWN =
+    private static final List<String> NODE_COMMANDS =
             List.of(
                     "node",
                     "join",
@@ -53,54 +55,57 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Returns the fast-path action for the arguments, or null if the command or an option is not available on a node's host.
+     * Returns the fast-path action for the arguments, or null if the command or an option is not
+     * available on a node's host.
      */
-    private static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
-        return question.whom().containsKey("--lab")
+    private static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath) {
+        return fastPath.targetOptions().containsKey("--lab")
                 ? null
-                : answer(question, new NodeSocket(question));
+                : answer(fastPath, new NodeSocketClient(fastPath));
     }
 
     /**
-     * Returns the fast-path action for a command that every node can answer ({@code explain} and {@code why-not}), or null for other commands.
+     * Returns the fast-path action for a command that every node can answer ({@code explain} and
+     * {@code why-not}), or null for other commands.
      */
-    public static FastPathArgs.@Nullable Answer answer(FastPathArgs question, FabricApi api) {
-        return switch (question.command()) {
-            case "explain" -> new ExplainCommand(api).answer(question);
-            case "why-not" -> new WhyNotCommand(api).answer(question);
+    public static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath, FabricApi api) {
+        return switch (fastPath.command()) {
+            case "explain" -> new ExplainCommand(api).answer(fastPath);
+            case "why-not" -> new WhyNotCommand(api).answer(fastPath);
             default -> null;
         };
     }
 
     /**
-     * Runs a command and exits the process with its exit code. To save startup time, picocli is bypassed when starting the node agent and for commands that have a fast path.
+     * Runs a command and exits the process with its exit code. To save startup time, picocli is
+     * bypassed when starting the node agent and for commands that have a fast path.
      */
     public static void run(
             String[] args,
             Function<String[], CommandLine> commands,
-            Function<FastPathArgs, FastPathArgs.@Nullable Answer> answers) {
+            Function<FastPathArgs, FastPathArgs.@Nullable Action> answers) {
         if (args.length > 0
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
         }
-        var question = FastPathArgs.of(args);
-        if (question != null) {
-            Thread.ofPlatform().daemon().start(NodeMain::prepareToAsk);
-            Thread.ofPlatform().daemon().start(NodeMain::prepareToRead);
+        var fastPath = FastPathArgs.of(args);
+        if (fastPath != null) {
+            Thread.ofPlatform().daemon().start(NodeMain::warmUpSockets);
+            Thread.ofPlatform().daemon().start(NodeMain::warmUpJson);
         }
-        var answer = question == null ? null : question.answer(answers);
-        if (question != null && answer != null) {
-            end(
-                    question.print(
+        var answer = fastPath == null ? null : fastPath.answer(answers);
+        if (fastPath != null && answer != null) {
+            exit(
+                    fastPath.print(
                             answer,
                             writer(System.out),
                             writer(System.err),
                             name -> commands.apply(new String[] {name})));
         } else if (args.length == 3 && args[0].equals("node") && args[1].equals("--config")) {
-            end(RunNodeCommand.run(Path.of(args[2])));
+            exit(RunNodeCommand.run(Path.of(args[2])));
         } else {
-            end(commands.apply(args).execute(args));
+            exit(commands.apply(args).execute(args));
         }
     }
 
@@ -109,9 +114,11 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Exits the process. If no other non-daemon thread is running there is nothing to clean up, so the JVM is halted instead: {@code System.exit} searches every jar for a logger, which takes longer than most commands.
+     * Exits the process. If no other non-daemon thread is running there is nothing to clean up, so
+     * the JVM is halted instead: {@code System.exit} searches every jar for a logger, which takes
+     * longer than most commands.
      */
-    private static void end(int code) {
+    private static void exit(int code) {
         System.out.flush();
         System.err.flush();
         boolean alone =
@@ -124,11 +131,13 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Builds the command line from the node commands and the given additional commands. If the first argument names a command, only that command is instantiated, because instantiating all of them takes longer than most commands take to run.
+     * Builds the command line from the node commands and the given additional commands. If the
+     * first argument names a command, only that command is instantiated, because instantiating all
+     * of them takes longer than most commands take to run.
      */
-    public static CommandLine commandLine(NamedCommands others, String... args) {
-        var names = new LinkedHashSet<>(OWN);
-        names.addAll(others.names());
+    public static CommandLine commandLine(NamedCommands extraCommands, String... args) {
+        var names = new LinkedHashSet<>(NODE_COMMANDS);
+        names.addAll(extraCommands.names());
         if (args.length > 0 && names.contains(args[0])) {
             names.retainAll(Set.of(args[0]));
         } else {
@@ -136,27 +145,27 @@ public final class NodeMain extends CommandGroup {
         }
         var root = new CommandLine(new NodeMain());
         for (var name : names) {
-            boolean own = !others.names().contains(name);
-            root.addSubcommand(own ? own(name) : others.make().apply(name));
+            boolean builtIn = !extraCommands.names().contains(name);
+            root.addSubcommand(builtIn ? createCommand(name) : extraCommands.factory().apply(name));
         }
-        return StandardHelp.of(root, name -> commandLine(others, name));
+        return StandardHelp.of(root, name -> commandLine(extraCommands, name));
     }
 
-    private static Object own(String name) {
+    private static Object createCommand(String name) {
         return switch (name) {
             case "node" -> new RunNodeCommand();
             case "join" -> new JoinCommand();
             case "cert" -> new CertCommand();
             case "swanctl" -> new SwanctlCommand();
             case "support-bundle" -> new SupportBundleCommand();
-            case "convergence" -> new ConvergenceCommand(new NodeSocket());
-            case "doctor" -> new DoctorCommand(new NodeSocket());
-            case "explain" -> new ExplainCommand(new NodeSocket());
-            case "ping" -> new PingCommand(new NodeSocket());
-            case "resolve" -> new ResolveCommand(new NodeSocket());
-            case "dns-log" -> new QueriesCommand();
-            case "service" -> new ServiceCommand(new NodeSocket());
-            case "why-not" -> new WhyNotCommand(new NodeSocket());
+            case "convergence" -> new ConvergenceCommand(new NodeSocketClient());
+            case "doctor" -> new DoctorCommand(new NodeSocketClient());
+            case "explain" -> new ExplainCommand(new NodeSocketClient());
+            case "ping" -> new PingCommand(new NodeSocketClient());
+            case "resolve" -> new ResolveCommand(new NodeSocketClient());
+            case "dns-log" -> new DnsLogCommand();
+            case "service" -> new ServiceCommand(new NodeSocketClient());
+            case "why-not" -> new WhyNotCommand(new NodeSocketClient());
             case "version" -> new VersionCommand();
             case "cds-train" -> new CdsTrainingCommand();
             case "help" -> new HelpCommand();
@@ -165,20 +174,19 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Warms up the socket classes in the background while the command locates its node, because opening the first socket is slow.
+     * Warms up the socket classes in the background while the command locates its node, because
+     * opening the first socket is slow.
      */
-    private static void prepareToAsk() {
+    private static void warmUpSockets() {
         try {
             SocketChannel.open(StandardProtocolFamily.UNIX).close();
 
-        } catch (IOException unprepared) { // The command will hit the same error and report it.
+        } catch (IOException ignored) { // The command will hit the same error and report it.
         }
     }
 
-    /**
-     * Warms up the JSON parser in the background, because parsing the first document is slow.
-     */
-    private static void prepareToRead() {
+    /** Warms up the JSON parser in the background, because parsing the first document is slow. */
+    private static void warmUpJson() {
         try {
             JSON.std.mapFrom("{\"ready\":[1]}");
         } catch (IOException impossible) {

@@ -19,12 +19,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge ping}, which sends echo requests from a pod on one node to a pod on another node.
+ * Implements {@code selvedge ping}, which sends echo requests from a pod on one node to a pod on
+ * another node.
  */
 @Command(
         name = "ping",
         description = {
-            "Ping B from a pod on node A. The packets take the same path as pod" + " traffic: through the bridge, the firewall and the tunnel.",
+            "Ping B from a pod on node A. The packets take the same path as pod"
+                    + " traffic: through the bridge, the firewall and the tunnel.",
             "Exits with 1 if no reply is received."
         },
         footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})
@@ -35,13 +37,18 @@ public final class PingCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings.")
     private String from = "";
 
-    @Parameters(index = "1", paramLabel = "B", description = "Destination node, or the address of a pod.")
+    @Parameters(
+            index = "1",
+            paramLabel = "B",
+            description = "Destination node, or the address of a pod.")
     private String to = "";
 
     @Option(
             names = {"-c", "--count"},
             paramLabel = "N",
-            description = "Number of pings, at most 20, sent at five per second (default:" + " ${DEFAULT-VALUE}).")
+            description =
+                    "Number of pings, at most 20, sent at five per second (default:"
+                            + " ${DEFAULT-VALUE}).")
     private int count = 5;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -56,15 +63,17 @@ public final class PingCommand implements Callable<Integer> {
         parameters.put("from", from);
         parameters.put("to", to);
         parameters.put("count", Integer.toString(count));
-        var answer = new JsonView(api.ask("ping", parameters));
-        var took = answer.numbers("milliseconds");
-        var answered = took.stream().filter(each -> each >= 0).toList();
+        var answer = new JsonView(api.query("ping", parameters));
+        var roundTrips = answer.numbers("milliseconds");
+        var answered = roundTrips.stream().filter(each -> each >= 0).toList();
         output.print(
-                spec.commandLine().getOut(), () -> text(answer, took, answered), answer::fields);
+                spec.commandLine().getOut(),
+                () -> text(answer, roundTrips, answered),
+                answer::fields);
         return (answered.isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private String text(JsonView answer, List<Double> took, List<Double> answered) {
+    private String text(JsonView answer, List<Double> roundTrips, List<Double> answered) {
         var line =
                 "%s to %s (%s): %d of %d pings answered"
                         .formatted(
@@ -72,7 +81,7 @@ public final class PingCommand implements Callable<Integer> {
                                 answer.text("to"),
                                 answer.text("address"),
                                 answered.size(),
-                                took.size());
+                                roundTrips.size());
         if (answered.isEmpty()) {
             return "%s%n  - to find the cause: selvedge why-not %s %s%n".formatted(line, from, to);
         }

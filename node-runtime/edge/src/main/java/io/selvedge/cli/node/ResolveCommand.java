@@ -23,12 +23,15 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge resolve}, which shows and explains the DNS response that a node's pods get for a name.
+ * Implements {@code selvedge resolve}, which shows and explains the DNS response that a node's pods
+ * get for a name.
  */
 @Command(
         name = "resolve",
         description = {
-            "Resolve a name with a node's DNS server and explain the response." + " Shows the rule that was used, and which endpoints were left out and" + " why.",
+            "Resolve a name with a node's DNS server and explain the response."
+                    + " Shows the rule that was used, and which endpoints were left out and"
+                    + " why.",
             "Exits with 1 if the response has no records."
         },
         footer = {
@@ -42,7 +45,9 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "NAME",
-            description = "DNS name, resolved as for a pod in the namespace 'default', or an IP" + " address for a reverse lookup.")
+            description =
+                    "DNS name, resolved as for a pod in the namespace 'default', or an IP"
+                            + " address for a reverse lookup.")
     private String name = "";
 
     @Option(
@@ -55,7 +60,9 @@ public final class ResolveCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node on which to resolve the name (default: the queried node)." + " A pod selects its node; give its address or, if it backs a" + " service, its name.")
+                    "Node on which to resolve the name (default: the queried node)."
+                            + " A pod selects its node; give its address or, if it backs a"
+                            + " service, its name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -66,12 +73,12 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var asked = new LinkedHashMap<>(Map.of("name", name));
-        asked.put("type", type);
+        var parameters = new LinkedHashMap<>(Map.of("name", name));
+        parameters.put("type", type);
         if (from != null) {
-            asked.put("from", from);
+            parameters.put("from", from);
         }
-        var answer = new JsonView(api.ask("resolve", asked));
+        var answer = new JsonView(api.query("resolve", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
         return (answer.objects("records").isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
     }
@@ -109,6 +116,6 @@ public final class ResolveCommand implements Callable<Integer> {
                                 .map(each -> each.toUpperCase(Locale.ROOT))
                                 .toArray(String[]::new));
         rows.forEach(row -> table.row(Stream.of(fields).map(row::text).toArray(String[]::new)));
-        return rows.isEmpty() ? "" : "\n" + table.filled();
+        return rows.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 }

@@ -3,13 +3,13 @@
 package io.selvedge.cli.node;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.Failure;
 import io.selvedge.node.Node;
 import io.selvedge.node.settings.Identity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.process.IdleHeap;
-import io.selvedge.process.NodeProgram;
+import io.selvedge.process.HeapTrimmer;
+import io.selvedge.process.NodeLauncher;
 import io.selvedge.process.Watchdog;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -30,9 +30,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge node}, which runs the node agent until the process is terminated.
- */
+/** Implements {@code selvedge node}, which runs the node agent until the process is terminated. */
 @Command(
         name = "node",
         subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
@@ -42,13 +40,15 @@ public final class RunNodeCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Configuration file in HOCON format. All keys are documented in reference.conf.")
+            description =
+                    "Configuration file in HOCON format. All keys are documented in reference.conf.")
     private @Nullable Path config;
 
     @Option(
             names = "--print",
             description = {
-                "Print the JVM command line that starts the agent, one argument per" + " line, and exit.",
+                "Print the JVM command line that starts the agent, one argument per"
+                        + " line, and exit.",
                 "The launcher and 'selvedge node install' use the same command line."
             })
     private boolean print;
@@ -61,73 +61,78 @@ public final class RunNodeCommand implements Callable<Integer> {
         if (config == null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "specify the node's configuration file with --config, or one of" + " the subcommands install, uninstall, adopt");
+                    "specify the node's configuration file with --config, or one of"
+                            + " the subcommands install, uninstall, adopt");
         }
         if (!print) {
             return run(config);
         }
-        var identity = Identity.load(NodeSettings.load(config).enrolment());
+        var identity = Identity.load(NodeSettings.load(config).enrollment());
         var out = spec.commandLine().getOut();
-        NodeProgram.own().command(identity, config).forEach(out::println);
+        NodeLauncher.current().command(identity, config).forEach(out::println);
         return ExitCode.DONE.code();
     }
 
     /**
-     * Runs the node agent until it stops, and returns the exit code. Does not use picocli, whose classes would stay in memory for the lifetime of the process.
+     * Runs the node agent until it stops, and returns the exit code. Does not use picocli, whose
+     * classes would stay in memory for the lifetime of the process.
      */
     public static int run(Path config) {
         // With caching, a jar that was read through a URL stays open and its manifest stays in
         // memory.
         URLConnection.setDefaultUseCaches("jar", false);
         try {
-            var prepared =
+            var warmedUp =
                     CompletableFuture.runAsync(
-                            RunNodeCommand::prepare,
+                            RunNodeCommand::warmUp,
                             task -> Thread.ofPlatform().daemon().name("prepare").start(task));
             var settings = NodeSettings.load(config);
-            prepared.join(); // Two threads that initialize logging concurrently would cause SLF4J
-                             // warnings.
+            warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
+            // warnings.
             var node = Node.start(settings);
-            var ending = new Thread(() -> end(node), "end");
-            Runtime.getRuntime().addShutdownHook(ending);
-            Watchdog.guardThreads();
+            var shutdownHook = new Thread(() -> shutDown(node), "end");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
+            Watchdog.haltOnUncaughtException();
             var watchdog = new Watchdog(node);
-            var heap = new IdleHeap();
-            while (!node.awaitEnd(Watchdog.LOOK)) {
-                watchdog.look();
-                heap.look();
+            var heap = new HeapTrimmer();
+            while (!node.awaitTermination(Watchdog.CHECK_INTERVAL)) {
+                watchdog.check();
+                heap.trimIfGrown();
             }
-            if (ending.getState() == Thread.State.NEW) {
+            if (shutdownHook.getState() == Thread.State.NEW) {
                 Watchdog.halt("the node agent's guardian actor failed", null);
             }
             return ExitCode.DONE.code();
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return ExitCode.FAILED.code();
         } catch (IOException | RuntimeException failed) {
-            return Failure.print(failed, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+            return CommandFailure.print(
+                    failed, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         }
     }
 
     /**
-     * Initializes logging, cryptography and JSON parsing, which are slow on first use, while another thread reads the configuration.
+     * Initializes logging, cryptography and JSON parsing, which are slow on first use, while
+     * another thread reads the configuration.
      */
-    private static void prepare() {
+    private static void warmUp() {
         LoggerFactory.getILoggerFactory();
         try {
             KeyFactory.getInstance("EC");
             Mac.getInstance("HmacSHA256").init(new SecretKeySpec(new byte[1], "HmacSHA256"));
             JSON.std.mapFrom("{\"ready\":[1]}");
         } catch (GeneralSecurityException
-                | IOException unprepared) { // The node agent will hit the same error and report it.
+                | IOException ignored) { // The node agent will hit the same error and report it.
         }
     }
 
-    private static void end(Node node) {
+    private static void shutDown(Node node) {
         try {
             node.close();
         } catch (IOException unclean) {
-            LoggerFactory.getLogger(RunNodeCommand.class).warn("failed to shut down the node agent cleanly", unclean);
+            LoggerFactory.getLogger(RunNodeCommand.class)
+                    .warn("failed to shut down the node agent cleanly", unclean);
         }
     }
 }

@@ -21,12 +21,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge service}, which shows the endpoints to which a node sends the connections to a service.
+ * Implements {@code selvedge service}, which shows the endpoints to which a node sends the
+ * connections to a service.
  */
 @Command(
         name = "service",
         description = {
-            "Show which endpoints of a service receive a node's connections. Also" + " shows the topology rule that selected them and why the",
+            "Show which endpoints of a service receive a node's connections. Also"
+                    + " shows the topology rule that selected them and why the",
             "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
@@ -41,7 +43,9 @@ public final class ServiceCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node whose endpoint selection to show (default: the queried" + " node). A pod selects its node; give its address or, if it" + " backs a service, its name.")
+                    "Node whose endpoint selection to show (default: the queried"
+                            + " node). A pod selects its node; give its address or, if it"
+                            + " backs a service, its name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -52,22 +56,23 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var asked = new LinkedHashMap<>(Map.of("name", name));
+        var parameters = new LinkedHashMap<>(Map.of("name", name));
         if (from != null) {
-            asked.put("from", from);
+            parameters.put("from", from);
         }
-        var answer = new JsonView(api.ask("service", asked));
+        var answer = new JsonView(api.query("service", parameters));
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        return (answer.objects("ports").stream().anyMatch(ServiceCommand::fails)
+        return (answer.objects("ports").stream().anyMatch(ServiceCommand::lacksEndpoint)
                         ? ExitCode.FAILED
                         : ExitCode.DONE)
                 .code();
     }
 
     /**
-     * Returns whether a port has no usable endpoint. External traffic to a NodePort is ignored, because with a Local traffic policy most nodes are expected to reject it.
+     * Returns whether a port has no usable endpoint. External traffic to a NodePort is ignored,
+     * because with a Local traffic policy most nodes are expected to reject it.
      */
-    private static boolean fails(JsonView port) {
+    private static boolean lacksEndpoint(JsonView port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))
                 && !port.text("at").endsWith("from outside");
     }
@@ -97,7 +102,10 @@ public final class ServiceCommand implements Callable<Integer> {
                                     each.text("why")));
             text.append(
                     "\n%s %s\n%s"
-                            .formatted(port.text("at"), rule(port.text("rule")), table.filled()));
+                            .formatted(
+                                    port.text("at"),
+                                    describeRule(port.text("rule")),
+                                    table.toCompactString()));
             text.append(
                     port.number("more") == 0 ? "" : "and %d more\n".formatted(port.number("more")));
         }
@@ -105,15 +113,16 @@ public final class ServiceCommand implements Callable<Integer> {
         return text.toString();
     }
 
-    private static String rule(String word) {
+    private static String describeRule(String word) {
         return switch (word) {
             case "refused" -> "rejects connections: no endpoint is usable";
-            case "kube-proxy" ->
-                    "is left to kube-proxy: Selvedge has no usable endpoint";
+            case "kube-proxy" -> "is left to kube-proxy: Selvedge has no usable endpoint";
             case "all" -> "is balanced across all usable endpoints";
-            case "local-policy" -> "uses only endpoints on this node, because the traffic policy is Local";
+            case "local-policy" ->
+                    "uses only endpoints on this node, because the traffic policy is Local";
             case "node-hints", "zone-hints" ->
-                    "uses the endpoints with a topology hint for this " + word.substring(0, word.indexOf('-'));
+                    "uses the endpoints with a topology hint for this "
+                            + word.substring(0, word.indexOf('-'));
             default -> "uses the nearest endpoints, which are in the same " + word;
         };
     }

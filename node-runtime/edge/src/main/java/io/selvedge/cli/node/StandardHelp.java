@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.Failure;
 import java.util.LinkedHashMap;
 import java.util.function.Function;
 import picocli.CommandLine;
@@ -13,7 +13,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Adds the standard behavior to every command in a picocli command tree: {@code --help} with examples (taken from the footer of the command's annotation), {@code --version}, and one-line error messages.
+ * Adds the standard behavior to every command in a picocli command tree: {@code --help} with
+ * examples (taken from the footer of the command's annotation), {@code --version}, and one-line
+ * error messages.
  */
 final class StandardHelp {
     private static final int WIDTH = 100;
@@ -22,10 +24,11 @@ final class StandardHelp {
 
     /**
      * Configures a root command and all its subcommands, and returns the root command.
+     *
      * @param commands returns an equivalent root command that has the named subcommand
      */
     static CommandLine of(CommandLine root, Function<String, CommandLine> commands) {
-        explain(root.getCommandSpec());
+        addHelpOptions(root.getCommandSpec());
         HelpGroups.install(root);
         var codes = new LinkedHashMap<String, String>();
         for (var code : ExitCode.values()) {
@@ -39,17 +42,17 @@ final class StandardHelp {
         root.setAllowSubcommandsAsOptionParameters(true);
         return root.setExecutionStrategy(
                         call -> {
-                            Hints.completeIn(call, commands);
+                            CommandHintWriter.install(call, commands);
                             return new CommandLine.RunLast().execute(call);
                         })
-                .setParameterExceptionHandler((wrong, _) -> misused(wrong))
+                .setParameterExceptionHandler((error, _) -> printUsageError(error))
                 .setExecutionExceptionHandler((failed, line, _) ->
-                        failed instanceof ParameterException wrong
-                                ? misused(wrong)
-                                : Failure.print(failed, line.getErr()));
+                        failed instanceof ParameterException error
+                                ? printUsageError(error)
+                                : CommandFailure.print(failed, line.getErr()));
     }
 
-    private static void explain(CommandSpec command) {
+    private static void addHelpOptions(CommandSpec command) {
         // Picocli's standard help mixin is not used, because picocli would pass its options as the
         // first arguments of a command method.
         command.addOption(
@@ -65,30 +68,31 @@ final class StandardHelp {
                 .versionProvider(() -> new String[] {VersionCommand.line().strip()});
         command.usageMessage()
                 .width(WIDTH)
-                .description(firstApart(String.join(" ", command.usageMessage().description())))
+                .description(splitSummary(String.join(" ", command.usageMessage().description())))
                 .descriptionHeading("%n")
                 .parameterListHeading("%n")
                 .optionListHeading("%nOptions:%n")
                 .commandListHeading("%nCommands:%n")
                 .footerHeading("%nExamples:%n");
-        command.subcommands().values().forEach(each -> explain(each.getCommandSpec()));
+        command.subcommands().values().forEach(each -> addHelpOptions(each.getCommandSpec()));
     }
 
     /**
-     * Splits off the first sentence of a description, which picocli shows as the summary in command lists.
+     * Splits off the first sentence of a description, which picocli shows as the summary in command
+     * lists.
      */
-    private static String[] firstApart(String description) {
+    private static String[] splitSummary(String description) {
         return description.split("(?<=\\.) ", 2);
     }
 
-    private static String fix(ParameterException wrong) {
-        if (!(wrong instanceof UnmatchedArgumentException unmatched)) {
+    private static String suggestion(ParameterException error) {
+        if (!(error instanceof UnmatchedArgumentException unmatched)) {
             return "";
         }
-        boolean others =
-                wrong.getCommandLine().getCommandSpec().positionalParameters().stream()
+        boolean wrapsCommand =
+                error.getCommandLine().getCommandSpec().positionalParameters().stream()
                         .anyMatch(each -> each.paramLabel().startsWith("-- "));
-        if (others) {
+        if (wrapsCommand) {
             return "; put -- before the command that you want to run";
         }
         return unmatched.getSuggestions().isEmpty()
@@ -96,12 +100,14 @@ final class StandardHelp {
                 : "; did you mean %s?".formatted(unmatched.getSuggestions().getFirst());
     }
 
-    private static int misused(ParameterException wrong) {
-        var line = wrong.getCommandLine();
+    private static int printUsageError(ParameterException error) {
+        var line = error.getCommandLine();
         line.getErr()
                 .printf(
                         "selvedge: %s%s; see '%s --help'%n",
-                        Failure.line(wrong), fix(wrong), line.getCommandSpec().qualifiedName());
+                        CommandFailure.firstLine(error),
+                        suggestion(error),
+                        line.getCommandSpec().qualifiedName());
         line.getErr().flush();
         return ExitCode.USAGE.code();
     }

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigRenderOptions;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.file.BoundedFile;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
@@ -35,17 +35,21 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge support-bundle}, which collects a node's diagnostic data in a zip file. The command reads no key files, and redacts anything that looks like a secret.
+ * Implements {@code selvedge support-bundle}, which collects a node's diagnostic data in a zip
+ * file. The command reads no key files, and redacts anything that looks like a secret.
  */
 @Command(
         name = "support-bundle",
         description = {
-            "Collect diagnostic data from this host in a zip file. Includes the" + " node's status, configuration, logs, routes, firewall rules and" + " tunnels.",
-            "The file contains IP addresses and node names, but no keys, passwords," + " tokens or invitations."
+            "Collect diagnostic data from this host in a zip file. Includes the"
+                    + " node's status, configuration, logs, routes, firewall rules and"
+                    + " tunnels.",
+            "The file contains IP addresses and node names, but no keys, passwords,"
+                    + " tokens or invitations."
         },
         footer = "  selvedge support-bundle --to edge1.zip")
 final class SupportBundleCommand implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int LOG_MAX = 2 << 20;
     private static final Pattern SECRET =
             Pattern.compile(
@@ -60,7 +64,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     }
 
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private InstalledNode node = new InstalledNode();
+    @Mixin private NodeConfigOption node = new NodeConfigOption();
 
     @Option(
             names = "--to",
@@ -72,7 +76,7 @@ final class SupportBundleCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var bytes = new ByteArrayOutputStream();
-        var lacking = new ArrayList<String>();
+        var missing = new ArrayList<String>();
         try (var zip = new ZipOutputStream(bytes)) {
             for (var source : sources(node.settings()).entrySet()) {
                 String text;
@@ -80,7 +84,7 @@ final class SupportBundleCommand implements Callable<Integer> {
                     text = source.getValue().read();
                 } catch (IOException failed) {
                     text = "could not be collected: " + failed.getMessage() + "\n";
-                    lacking.add(source.getKey());
+                    missing.add(source.getKey());
                 }
                 zip.putNextEntry(new ZipEntry(source.getKey()));
                 zip.write(redacted(text).getBytes(StandardCharsets.UTF_8));
@@ -96,10 +100,11 @@ final class SupportBundleCommand implements Callable<Integer> {
                 "wrote a support bundle of %d kB%s"
                         .formatted(
                                 bytes.size() / 1000,
-                                lacking.isEmpty()
+                                missing.isEmpty()
                                         ? ""
-                                        : "; could not collect: " + String.join(", ", lacking)),
-                "the bundle contains the IP addresses and node names of this" + " fabric: review it before you share it");
+                                        : "; could not collect: " + String.join(", ", missing)),
+                "the bundle contains the IP addresses and node names of this"
+                        + " fabric: review it before you share it");
         return ExitCode.DONE.code();
     }
 
@@ -122,35 +127,41 @@ final class SupportBundleCommand implements Callable<Integer> {
                                 file,
                                 () ->
                                         new String(
-                                                new LineClient(settings.socket(), PATIENCE)
-                                                        .ask(line),
+                                                new LineClient(settings.socket(), TIMEOUT)
+                                                        .request(line),
                                                 StandardCharsets.UTF_8)));
         sources.put(
-                "host/kernel.txt", said("cat", "/proc/version", "/proc/loadavg", "/proc/meminfo"));
-        sources.put("host/addresses.txt", said("ip", "-s", "-d", "address"));
-        sources.put("host/routes.txt", said("ip", "route", "show", "table", "all"));
-        sources.put("host/rules.txt", said("ip", "rule"));
-        sources.put("host/rules6.txt", said("ip", "-6", "rule"));
-        sources.put("host/nftables.txt", said("nft", "list", "ruleset"));
+                "host/kernel.txt",
+                outputOf("cat", "/proc/version", "/proc/loadavg", "/proc/meminfo"));
+        sources.put("host/addresses.txt", outputOf("ip", "-s", "-d", "address"));
+        sources.put("host/routes.txt", outputOf("ip", "route", "show", "table", "all"));
+        sources.put("host/rules.txt", outputOf("ip", "rule"));
+        sources.put("host/rules6.txt", outputOf("ip", "-6", "rule"));
+        sources.put("host/nftables.txt", outputOf("nft", "list", "ruleset"));
         sources.put(
                 "host/sysctl.txt",
-                said("sysctl", "-a", "-r", "forward|rp_filter|accept_ra$|conntrack_(max|count)"));
-        sources.put("host/sockets.txt", said("ss", "-tulnp"));
+                outputOf(
+                        "sysctl",
+                        "-a",
+                        "-r",
+                        "forward|rp_filter|accept_ra$|conntrack_(max|count)"));
+        sources.put("host/sockets.txt", outputOf("ss", "-tulnp"));
         sources.put(
-                "node.log", said("journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
-        var flights = settings.dataDir().resolve(FlightRecordWriter.FOLDER);
+                "node.log",
+                outputOf("journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
+        var flights = settings.dataDir().resolve(FlightRecordWriter.DIRECTORY);
         for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
             sources.put(
-                    FlightRecordWriter.FOLDER + "/" + name,
-                    () -> BoundedFile.ending(flights.resolve(name), LOG_MAX));
+                    FlightRecordWriter.DIRECTORY + "/" + name,
+                    () -> BoundedFile.tail(flights.resolve(name), LOG_MAX));
         }
         for (var daemon : CharonSettings.all(settings.dataDir(), settings.charon()).reversed()) {
             var name = daemon.directory().getFileName();
             if (Files.exists(daemon.directory())) {
-                sources.put(name + "/log.txt", () -> BoundedFile.ending(daemon.log(), LOG_MAX));
+                sources.put(name + "/log.txt", () -> BoundedFile.tail(daemon.log(), LOG_MAX));
                 sources.put(
                         name + "/associations.txt",
-                        said(
+                        outputOf(
                                 SwanctlCommand.command(daemon, List.of("--list-sas"))
                                         .toArray(String[]::new)));
             }
@@ -158,7 +169,7 @@ final class SupportBundleCommand implements Callable<Integer> {
         return sources;
     }
 
-    private static Source said(String... command) {
-        return () -> new Commands(List.of(), PATIENCE).run("", command);
+    private static Source outputOf(String... command) {
+        return () -> new CommandRunner(List.of(), TIMEOUT).run("", command);
     }
 }

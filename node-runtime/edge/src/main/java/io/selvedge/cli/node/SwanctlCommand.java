@@ -18,12 +18,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code selvedge swanctl}, which runs strongSwan's {@code swanctl} against one of the node's IKE daemons.
+ * Implements {@code selvedge swanctl}, which runs strongSwan's {@code swanctl} against one of the
+ * node's IKE daemons.
  */
 @Command(
         name = "swanctl",
         description = {
-            "Run strongSwan's swanctl against an IKE daemon of the local node." + " Exits with swanctl's exit code.",
+            "Run strongSwan's swanctl against an IKE daemon of the local node."
+                    + " Exits with swanctl's exit code.",
             "The node agent reverts any changes that you make."
         },
         footer = {
@@ -31,11 +33,13 @@ import picocli.CommandLine.Parameters;
             "  selvedge swanctl --direct -- --list-conns"
         })
 final class SwanctlCommand implements Callable<Integer> {
-    @Mixin private InstalledNode node = new InstalledNode();
+    @Mixin private NodeConfigOption node = new NodeConfigOption();
 
     @Option(
             names = "--direct",
-            description = "Use the daemon for an edge node's direct tunnels (default: the daemon" + " for tunnels to connectors).")
+            description =
+                    "Use the daemon for an edge node's direct tunnels (default: the daemon"
+                            + " for tunnels to connectors).")
     private boolean direct;
 
     @Option(
@@ -44,7 +48,10 @@ final class SwanctlCommand implements Callable<Integer> {
             description = "Use worker daemon N (1 to 8) of a connector (default: the main daemon).")
     private int worker;
 
-    @Parameters(arity = "1..*", paramLabel = "-- ARGUMENT", description = "Arguments to pass to swanctl.")
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "-- ARGUMENT",
+            description = "Arguments to pass to swanctl.")
     private List<String> arguments = List.of();
 
     @Override
@@ -53,7 +60,9 @@ final class SwanctlCommand implements Callable<Integer> {
         if (Files.notExists(daemon.socket())) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    ("the IKE daemon's socket %s does not exist: check that the node" + " has been started; a connector has no --direct daemon, and has" + " workers only if the Fabric sets connectorWorkers")
+                    ("the IKE daemon's socket %s does not exist: check that the node"
+                                    + " has been started; a connector has no --direct daemon, and has"
+                                    + " workers only if the Fabric sets connectorWorkers")
                             .formatted(daemon.socket()));
         }
         return new ProcessBuilder(command(daemon, arguments)).inheritIO().start().waitFor();

@@ -5,9 +5,9 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandSummary;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.node.install.Installation;
+import io.selvedge.node.install.HostInstallation;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.process.Units;
+import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,13 +21,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Implements {@code selvedge node uninstall}, which restores the host to its state before Selvedge was installed.
+ * Implements {@code selvedge node uninstall}, which restores the host to its state before Selvedge
+ * was installed.
  */
 @Command(
         name = "uninstall",
         description = {
-            "Remove Selvedge from this host. Deletes its tunnels, systemd units," + " network interfaces,",
-            "routes, firewall rules and CNI conflist, and restores the sysctls." + " Running pods lose their network.",
+            "Remove Selvedge from this host. Deletes its tunnels, systemd units,"
+                    + " network interfaces,",
+            "routes, firewall rules and CNI conflist, and restores the sysctls."
+                    + " Running pods lose their network.",
             "Keys and records are kept unless you pass --purge. Stop the node agent first."
         },
         footer = {
@@ -37,75 +40,90 @@ import picocli.CommandLine.Spec;
         })
 final class UninstallCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private StoppedNode node = new StoppedNode();
+    @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
 
     @Option(
             names = "--purge",
-            description = "Also delete the node's keys, records and configuration. The" + " authority's directory is never deleted.")
+            description =
+                    "Also delete the node's keys, records and configuration. The"
+                            + " authority's directory is never deleted.")
     private boolean purge;
 
     @Option(
             names = "--to-fabedge",
-            description = "Undo 'selvedge node adopt' and return the host to FabEdge. The bridge" + " and its pods are kept.")
+            description =
+                    "Undo 'selvedge node adopt' and return the host to FabEdge. The bridge"
+                            + " and its pods are kept.")
     private boolean toFabEdge;
 
     @Override
     public Integer call() throws IOException {
         var settings = node.settings();
-        var former = Installation.fabEdge(settings);
+        var fabEdge = HostInstallation.fabEdge(settings);
         var next = new ArrayList<String>();
-        try (var _ = node.take()) {
-            if (toFabEdge && !former.isAdopted() && !former.isAttaching()) {
+        try (var _ = node.lockDataDir()) {
+            if (toFabEdge && !fabEdge.isAdopted() && !fabEdge.isCniActive()) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "this host was not migrated from FabEdge with 'selvedge" + " node adopt'; nothing was changed");
+                        "this host was not migrated from FabEdge with 'selvedge"
+                                + " node adopt'; nothing was changed");
             }
-            Installation.remove(settings, toFabEdge);
-            new Units(Path.of("/")).remove();
+            HostInstallation.remove(settings, toFabEdge);
+            new SystemdUnits(Path.of("/")).remove();
             next.add(
                     toFabEdge
                             ? "the pods keep running, and you can now start the FabEdge agent"
-                            : "install another network plugin, then restart the pods" + " on this host");
+                            : "install another network plugin, then restart the pods"
+                                    + " on this host");
             if (purge) {
                 next.add(purge(settings));
             } else {
                 next.add(
-                        ("%s and %s were kept for a later 'selvedge node install';" + " use --purge to delete them")
-                                .formatted(settings.enrolment(), settings.dataDir()));
+                        ("%s and %s were kept for a later 'selvedge node install';"
+                                        + " use --purge to delete them")
+                                .formatted(settings.enrollment(), settings.dataDir()));
             }
         }
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "removed Selvedge's tunnels, network interfaces, routes, firewall" + " rules, CNI conflist and systemd units",
+                "removed Selvedge's tunnels, network interfaces, routes, firewall"
+                        + " rules, CNI conflist and systemd units",
                 next.toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
     /**
-     * Deletes the node's files and returns a hint for the user. The configuration file is deleted last, because it contains the paths of the other files.
+     * Deletes the node's files and returns a hint for the user. The configuration file is deleted
+     * last, because it contains the paths of the other files.
      */
     private String purge(NodeSettings settings) throws IOException {
 
         if (settings.all().hasPath("intent")) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    ("the node was uninstalled, but its files were not purged" + " because it stores the fabric's authority in %s. To delete the" + " whole fabric, remove that directory, %s, %s and %s")
+                    ("the node was uninstalled, but its files were not purged"
+                                    + " because it stores the fabric's authority in %s. To delete the"
+                                    + " whole fabric, remove that directory, %s, %s and %s")
                             .formatted(
                                     settings.all().getString("intent.state"),
-                                    settings.enrolment(),
+                                    settings.enrollment(),
                                     settings.dataDir(),
                                     node.config()));
         }
-        Installation.delete(settings.enrolment());
-        Installation.delete(settings.dataDir());
+        HostInstallation.delete(settings.enrollment());
+        HostInstallation.delete(settings.dataDir());
         Files.delete(node.config());
-        for (var own : List.of(settings.dataDir().toAbsolutePath(), node.config())) {
-            var folder = own.resolveSibling("");
-            if (folder.endsWith("selvedge")) {
-                var _ = folder.toFile().delete(); // fails harmlessly if the directory is not empty
+        for (var path : List.of(settings.dataDir().toAbsolutePath(), node.config())) {
+            var directory = path.resolveSibling("");
+            if (directory.endsWith("selvedge")) {
+                var _ =
+                        directory
+                                .toFile()
+                                .delete(); // fails harmlessly if the directory is not empty
             }
         }
-        return ("the node's keys were deleted too: run 'selvedge revoke %s' to revoke them" + " in the fabric")
+        return ("the node's keys were deleted too: run 'selvedge revoke %s' to revoke them"
+                        + " in the fabric")
                 .formatted(settings.name());
     }
 }

@@ -13,9 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/**
- * Implements {@code selvedge version}, which prints the Selvedge and Java versions.
- */
+/** Implements {@code selvedge version}, which prints the Selvedge and Java versions. */
 @Command(
         name = "version",
         description = "Show the Selvedge and Java versions.",
@@ -35,9 +33,7 @@ public final class VersionCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    /**
-     * Returns the version line, which every command's {@code --version} option also prints.
-     */
+    /** Returns the version line, which every command's {@code --version} option also prints. */
     static String line() throws IOException {
         return "selvedge %s (Java %s)%n".formatted(version(), Runtime.version());
     }
@@ -46,7 +42,8 @@ public final class VersionCommand implements Callable<Integer> {
         var properties = new Properties();
         try (var in = VersionCommand.class.getResourceAsStream("version.properties")) {
             if (in == null) {
-                throw new IOException("version.properties is missing from the jar; rebuild Selvedge");
+                throw new IOException(
+                        "version.properties is missing from the jar; rebuild Selvedge");
             }
             properties.load(in);
         }

@@ -8,27 +8,30 @@ import java.util.Set;
 import picocli.CommandLine.Command;
 
 /**
- * Implements {@code selvedge why-not}, which shows the first broken link on the path between the pods of two nodes, and how to fix it.
+ * Implements {@code selvedge why-not}, which shows the first broken link on the path between the
+ * pods of two nodes, and how to fix it.
  */
 @Command(
         name = "why-not",
         description = {
-            "Find out why pods on nodes A and B cannot reach each other. Shows the" + " first broken link of the path and how to fix it.",
+            "Find out why pods on nodes A and B cannot reach each other. Shows the"
+                    + " first broken link of the path and how to fix it.",
             "Exits with 1 if a link is broken, and with 3 if a node does not respond."
         },
         footer = {"  selvedge why-not edge1 edge2", "  selvedge why-not 10.244.1.9 10.244.2.7"})
-public final class WhyNotCommand extends PairCommand {
+public final class WhyNotCommand extends ConnectivityCommand {
     /**
-     * The links that have to be fixed on the reporting host. The output names that host, because the link's message is written from its point of view.
+     * The links that have to be fixed on the reporting host. The output names that host, because
+     * the link's message is written from its point of view.
      */
-    private static final Set<String> ON_A_MACHINE = Set.of("filter", "route");
+    private static final Set<String> HOST_LOCAL_LINKS = Set.of("filter", "route");
 
     public WhyNotCommand(FabricApi api) {
         super(api);
     }
 
     @Override
-    String news(JsonView first, JsonView last) {
+    String formatUpdate(JsonView first, JsonView last) {
         // Print nothing if the only change is that a note about a pending response has disappeared.
         return text(first).startsWith(text(last)) ? "" : text(last);
     }
@@ -41,8 +44,9 @@ public final class WhyNotCommand extends PairCommand {
 
             var both = title(answer).replace(" to ", " and ");
             text.append(
-                    isWhole(answer)
-                            ? ("no broken link was found between %s; the probes do not" + " test rules for individual pods or ports\n")
+                    isComplete(answer)
+                            ? ("no broken link was found between %s; the probes do not"
+                                            + " test rules for individual pods or ports\n")
                                     .formatted(both)
                             : (answer.texts("pending").isEmpty()
                                             ? "cannot determine yet what is wrong between %s\n"
@@ -55,19 +59,24 @@ public final class WhyNotCommand extends PairCommand {
                             .formatted(
                                     title(broken),
                                     link,
-                                    ON_A_MACHINE.contains(link) ? " on " + broken.text("from") : "",
+                                    HOST_LOCAL_LINKS.contains(link)
+                                            ? " on " + broken.text("from")
+                                            : "",
                                     broken.text("message")));
             var fix = broken.text("fix");
             text.append(fix.isEmpty() ? "" : "  - %s\n".formatted(fix));
         }
-        for (var way : answer.objects("paths")) {
-            var problem = way.text("problem");
+        for (var direction : answer.objects("paths")) {
+            var problem = direction.text("problem");
             text.append(problem.isEmpty() ? "" : "  - %s\n".formatted(problem));
-            for (var link : way.objects("links")) {
+            for (var link : direction.objects("links")) {
                 text.append(
                         link.text("state").equals("degraded")
                                 ? "  - the path from %s is degraded at the %s link: %s\n"
-                                        .formatted(title(way), link.text("link"), link.text("message"))
+                                        .formatted(
+                                                title(direction),
+                                                link.text("link"),
+                                                link.text("message"))
                                 : "");
             }
         }

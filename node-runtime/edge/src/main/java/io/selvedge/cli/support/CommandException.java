@@ -5,7 +5,8 @@ package io.selvedge.cli.support;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a CLI command fails. The message gives the cause and the next step, and {@link #code} is the process exit code.
+ * Thrown when a CLI command fails. The message gives the cause and the next step, and {@link #code}
+ * is the process exit code.
  */
 public class CommandException extends RuntimeException {
     private final ExitCode code;

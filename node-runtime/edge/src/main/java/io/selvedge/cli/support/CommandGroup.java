@@ -8,7 +8,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The base class of CLI commands that only group subcommands. Running such a command without a subcommand is a usage error.
+ * The base class of CLI commands that only group subcommands. Running such a command without a
+ * subcommand is a usage error.
  */
 public abstract class CommandGroup implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -20,6 +21,7 @@ public abstract class CommandGroup implements Runnable {
                         .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
                         .map(each -> each.getKey())
                         .collect(Collectors.joining(", "));
-        throw new ParameterException(spec.commandLine(), "missing subcommand: specify one of " + names);
+        throw new ParameterException(
+                spec.commandLine(), "missing subcommand: specify one of " + names);
     }
 }

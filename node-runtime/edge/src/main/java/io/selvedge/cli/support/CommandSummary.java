@@ -5,21 +5,20 @@ package io.selvedge.cli.support;
 import java.io.PrintWriter;
 
 /**
- * Prints the result of a command that changed something: one line for what was done, followed by a list of next steps.
+ * Prints the result of a command that changed something: one line for what was done, followed by a
+ * list of next steps.
  */
 public final class CommandSummary {
     private CommandSummary() {}
 
-    public static void print(PrintWriter out, String done, String... next) {
+    public static void print(PrintWriter out, String done, String... nextSteps) {
         out.println(done);
-        next(out, next);
+        printNextSteps(out, nextSteps);
     }
 
-    /**
-     * Prints additional next steps as list items.
-     */
-    public static void next(PrintWriter out, String... next) {
-        for (var line : next) {
+    /** Prints additional next steps as list items. */
+    public static void printNextSteps(PrintWriter out, String... steps) {
+        for (var line : steps) {
             out.println("  - " + line);
         }
         out.flush();

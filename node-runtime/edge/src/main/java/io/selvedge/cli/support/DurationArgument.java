@@ -9,7 +9,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses durations given on the command line, such as {@code 30m} or {@code 1d12h}. The units are s, m, h, d and w.
+ * Parses durations given on the command line, such as {@code 30m} or {@code 1d12h}. The units are
+ * s, m, h, d and w.
  */
 public final class DurationArgument {
     private static final Pattern WHOLE = Pattern.compile("((\\d+)([smhdw]))+");
@@ -19,14 +20,15 @@ public final class DurationArgument {
 
     /**
      * Parses a positive duration.
+     *
      * @throws IllegalArgumentException if the text is invalid; the message shows valid examples
      */
     public static Duration parse(String text) {
         try {
-            var said = text.strip().toLowerCase(Locale.ROOT);
-            var span = WHOLE.matcher(said).matches() ? sum(said) : Duration.ZERO;
-            if (span.isPositive()) {
-                return span;
+            var normalized = text.strip().toLowerCase(Locale.ROOT);
+            var duration = WHOLE.matcher(normalized).matches() ? sum(normalized) : Duration.ZERO;
+            if (duration.isPositive()) {
+                return duration;
             }
         } catch (ArithmeticException | NumberFormatException tooLong) {
             // Reported below, like any other invalid input.
@@ -37,6 +39,7 @@ public final class DurationArgument {
 
     /**
      * Returns the sum of all durations that occur in a text.
+     *
      * @throws ArithmeticException if the sum overflows
      */
     public static Duration sum(String text) {
@@ -57,9 +60,10 @@ public final class DurationArgument {
     }
 
     /**
-     * A picocli converter for timeout options. A number without a unit means seconds, and zero means not to wait.
+     * A picocli converter for timeout options. A number without a unit means seconds, and zero
+     * means not to wait.
      */
-    public static final class Patience implements ITypeConverter<Duration> {
+    public static final class TimeoutConverter implements ITypeConverter<Duration> {
         private static final Pattern SECONDS = Pattern.compile("\\d{1,9}");
 
         @Override
@@ -68,8 +72,8 @@ public final class DurationArgument {
                 return SECONDS.matcher(text).matches()
                         ? Duration.ofSeconds(Long.parseLong(text))
                         : parse(text);
-            } catch (IllegalArgumentException wrong) {
-                throw new TypeConversionException(wrong.getMessage());
+            } catch (IllegalArgumentException invalid) {
+                throw new TypeConversionException(invalid.getMessage());
             }
         }
     }

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-/**
- * The exit codes of the CLI, which are also documented in {@code docs/commands.md}.
- */
+/** The exit codes of the CLI, which are also documented in {@code docs/commands.md}. */
 public enum ExitCode {
     DONE(0, "The command succeeded."),
     FAILED(1, "The command failed, or a check found a problem."),
@@ -26,9 +24,7 @@ public enum ExitCode {
         return code;
     }
 
-    /**
-     * Returns a one-sentence description of the exit code for the help text.
-     */
+    /** Returns a one-sentence description of the exit code for the help text. */
     public String meaning() {
         return meaning;
     }

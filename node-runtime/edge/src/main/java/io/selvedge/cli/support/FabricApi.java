@@ -12,15 +12,17 @@ import java.util.SequencedMap;
 public interface FabricApi {
     /**
      * Sends a query that every node supports.
-     * @param question the name of the query, which is the last segment of its API path
+     *
+     * @param name the name of the query, which is the last segment of its API path
      * @param parameters the query parameters, in the order that the node's socket protocol expects
      * @return the fields of the response body
      * @throws CommandException if the query fails
      */
-    Map<?, ?> ask(String question, SequencedMap<String, String> parameters) throws IOException;
+    Map<?, ?> query(String name, SequencedMap<String, String> parameters) throws IOException;
 
     /**
      * Returns the body of a response with HTTP status 200.
+     *
      * @throws CommandException for any other status, with the matching exit code
      */
     static Map<?, ?> body(int status, Map<?, ?> body) {

@@ -17,45 +17,43 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only view of a JSON object from an API response, with accessors that format its fields for tables. Missing fields give empty values.
+ * A read-only view of a JSON object from an API response, with accessors that format its fields for
+ * tables. Missing fields give empty values.
  */
 public record JsonView(Map<?, ?> fields) {
-    private static final DateTimeFormatter LOCAL =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
 
-    /**
-     * Returns a copy in which a function has been applied to every string value, at any depth.
-     */
-    public JsonView with(UnaryOperator<String> news) {
-        return new JsonView((Map<?, ?>) Objects.requireNonNull(other(fields, news)));
+    /** Returns a copy in which a function has been applied to every string value, at any depth. */
+    public JsonView mapStrings(UnaryOperator<String> mapper) {
+        return new JsonView((Map<?, ?>) Objects.requireNonNull(mapValue(fields, mapper)));
     }
 
-    private static @Nullable Object other(@Nullable Object value, UnaryOperator<String> news) {
+    private static @Nullable Object mapValue(@Nullable Object value, UnaryOperator<String> mapper) {
         return switch (value) {
-            case String text -> news.apply(text);
+            case String text -> mapper.apply(text);
             case List<?> list -> {
-                var others = new ArrayList<@Nullable Object>();
-                list.forEach(each -> others.add(other(each, news)));
-                yield others;
+                var mapped = new ArrayList<@Nullable Object>();
+                list.forEach(each -> mapped.add(mapValue(each, mapper)));
+                yield mapped;
             }
             case Map<?, ?> map -> {
-                var others = new HashMap<Object, @Nullable Object>();
-                map.forEach((key, each) -> others.put(key, other(each, news)));
-                yield others;
+                var mapped = new HashMap<Object, @Nullable Object>();
+                map.forEach((key, each) -> mapped.put(key, mapValue(each, mapper)));
+                yield mapped;
             }
             case null, default -> value;
         };
     }
 
-    /**
-     * Returns a field as a string, or an empty string if the field is missing or null.
-     */
+    /** Returns a field as a string, or an empty string if the field is missing or null. */
     public String text(String field) {
         return Objects.toString(fields.get(field), "");
     }
 
     /**
-     * Returns a timestamp field formatted in the local time zone, or an empty string if the field is missing.
+     * Returns a timestamp field formatted in the local time zone, or an empty string if the field
+     * is missing.
      */
     public String time(String field) {
         var text = text(field);
@@ -66,7 +64,7 @@ public record JsonView(Map<?, ?> fields) {
         // Avoid ZoneId: looking up its rules searches every jar, which takes a fifth of a command's
         // run time.
         int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
-        return LOCAL.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
+        return TIME_FORMAT.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
     }
 
     public boolean flag(String field) {
@@ -109,9 +107,7 @@ public record JsonView(Map<?, ?> fields) {
                 : List.of();
     }
 
-/**
-     * Returns this object as JSON on a single line.
-     */
+    /** Returns this object as JSON on a single line. */
     public String line() throws IOException {
         return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
     }

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
 /**
- * A picocli mixin with the {@code --output} option, which selects text or JSON output. Every command that prints a table supports both formats.
+ * A picocli mixin with the {@code --output} option, which selects text or JSON output. Every
+ * command that prints a table supports both formats.
  */
 public final class OutputOption {
     private enum Format {
@@ -21,12 +22,11 @@ public final class OutputOption {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
-            description = "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/commands.md.")
+            description =
+                    "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/commands.md.")
     private Format format = Format.text;
 
-    /**
-     * Creates the option with the given format, without running picocli.
-     */
+    /** Creates the option with the given format, without running picocli. */
     public static OutputOption of(boolean json) {
         var option = new OutputOption();
         option.format = json ? Format.json : Format.text;
@@ -38,16 +38,15 @@ public final class OutputOption {
     }
 
     /**
-     * Prints either the text or the JSON document, depending on the selected format. The text must end with a newline.
+     * Prints either the text or the JSON document, depending on the selected format. The text must
+     * end with a newline.
      */
     public void print(PrintWriter out, Supplier<String> text, Supplier<?> document) {
         out.print(isJson() ? json(document.get()) : text.get());
         out.flush();
     }
 
-    /**
-     * Formats a document as pretty-printed JSON with a trailing newline.
-     */
+    /** Formats a document as pretty-printed JSON with a trailing newline. */
     public static String json(Object document) {
         try {
             return JSON.std

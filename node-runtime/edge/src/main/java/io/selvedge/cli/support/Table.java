@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Formats rows of text as a table in which each column is as wide as its widest cell. The first row is the header.
+ * Formats rows of text as a table in which each column is as wide as its widest cell. The first row
+ * is the header.
  */
 public final class Table {
     private static final int GAP = 2;
@@ -16,8 +17,8 @@ public final class Table {
 
     private final List<List<String>> rows = new ArrayList<>();
 
-    public Table(String... head) {
-        rows.add(List.of(head));
+    public Table(String... header) {
+        rows.add(List.of(header));
     }
 
     public Table row(String... cells) {
@@ -31,55 +32,56 @@ public final class Table {
     }
 
     /**
-     * Formats the table without the columns that are empty in every row. Returns an empty string if the table has no rows.
+     * Formats the table without the columns that are empty in every row. Returns an empty string if
+     * the table has no rows.
      */
-    public String filled() {
+    public String toCompactString() {
         var body = rows.subList(1, rows.size());
-        var said =
+        var usedColumns =
                 IntStream.range(0, rows.getFirst().size())
                         .filter(column -> body.stream().anyMatch(row -> !row.get(column).isEmpty()))
                         .boxed()
                         .toList();
-        var filled = new Table();
-        filled.rows.clear();
-        rows.forEach(row -> filled.row(said.stream().map(row::get).toList()));
-        return body.isEmpty() ? "" : filled.toString();
+        var compact = new Table();
+        compact.rows.clear();
+        rows.forEach(row -> compact.row(usedColumns.stream().map(row::get).toList()));
+        return body.isEmpty() ? "" : compact.toString();
     }
 
     @Override
     public String toString() {
-        return within(Integer.getInteger("selvedge.columns", Integer.MAX_VALUE));
+        return format(Integer.getInteger("selvedge.columns", Integer.MAX_VALUE));
     }
 
     /**
      * Formats the table for a terminal of the given width, wrapping the widest cells if necessary.
      */
-    String within(int columns) {
+    String format(int columns) {
         var widths = new ArrayList<Integer>();
-        var least = new ArrayList<Integer>();
+        var minWidths = new ArrayList<Integer>();
         for (var row : rows) {
             for (int column = 0; column < row.size(); column++) {
                 if (column == widths.size()) {
                     widths.add(0);
-                    least.add(0);
+                    minWidths.add(0);
                 }
                 var cell = row.get(column);
                 widths.set(column, Math.max(widths.get(column), cell.length()));
-                least.set(column, Math.max(least.get(column), longest(lines(cell, 0))));
+                minWidths.set(column, Math.max(minWidths.get(column), longest(lines(cell, 0))));
             }
         }
-        narrow(widths, least, columns);
+        narrow(widths, minWidths, columns);
         var text = new StringBuilder();
         rows.forEach(row -> write(text, row, widths));
         return text.toString();
     }
 
-    private static void narrow(List<Integer> widths, List<Integer> least, int columns) {
+    private static void narrow(List<Integer> widths, List<Integer> minWidths, int columns) {
         int excess = widths.stream().mapToInt(width -> width + GAP).sum() - GAP - columns;
         for (; excess > 0; excess--) {
             int widest = -1;
             for (int column = 0; column < widths.size(); column++) {
-                if (widths.get(column) > least.get(column)
+                if (widths.get(column) > minWidths.get(column)
                         && (widest < 0 || widths.get(column) > widths.get(widest))) {
                     widest = column;
                 }
@@ -108,9 +110,7 @@ public final class Table {
         }
     }
 
-    /**
-     * Wraps a cell after spaces and commas. A word that exceeds the width gets its own line.
-     */
+    /** Wraps a cell after spaces and commas. A word that exceeds the width gets its own line. */
     private static List<String> lines(String cell, int width) {
         if (width > 0 && cell.length() <= width) {
             return List.of(cell);

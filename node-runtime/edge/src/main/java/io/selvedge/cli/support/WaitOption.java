@@ -9,65 +9,73 @@ import java.util.SequencedMap;
 import picocli.CommandLine.Option;
 
 /**
- * A picocli mixin with the {@code --no-wait} option. By default, a command first prints the results that are available immediately, and then waits for slow or unresponsive nodes. The option skips the waiting.
+ * A picocli mixin with the {@code --no-wait} option. By default, a command first prints the results
+ * that are available immediately, and then waits for slow or unresponsive nodes. The option skips
+ * the waiting.
  */
 public final class WaitOption {
     public static final String NAME = "--no-wait";
 
     /**
-     * The deadline for the preliminary response, in milliseconds. This is what remains of a 200 ms budget after starting the command and printing the output.
+     * The deadline for the preliminary response, in milliseconds. This is what remains of a 200 ms
+     * budget after starting the command and printing the output.
      */
-    private static final String GLANCE_MILLIS = "50";
+    private static final String QUICK_DEADLINE_MILLIS = "50";
 
-    private static final int NAMED_MAX = 5;
+    private static final int MAX_LISTED_NODES = 5;
 
     @Option(
             names = NAME,
-            description = "Print only the results that are available immediately; do not wait for" + " slow or unresponsive nodes.")
-    private boolean hurried;
+            description =
+                    "Print only the results that are available immediately; do not wait for"
+                            + " slow or unresponsive nodes.")
+    private boolean noWait;
 
-    /**
-     * Creates the option with the given value, without running picocli.
-     */
-    public static WaitOption of(boolean hurried) {
+    /** Creates the option with the given value, without running picocli. */
+    public static WaitOption of(boolean noWait) {
         var option = new WaitOption();
-        option.hurried = hurried;
+        option.noWait = noWait;
         return option;
     }
 
     public boolean waits() {
-        return !hurried;
+        return !noWait;
     }
 
     /**
-     * Sends a query like {@link FabricApi#ask}, but with a short deadline, and returns the results that are available by then.
+     * Sends a query like {@link FabricApi#query}, but with a short deadline, and returns the
+     * results that are available by then.
      */
-    public static JsonView glance(
+    public static JsonView quickQuery(
             FabricApi api, String question, SequencedMap<String, String> parameters)
             throws IOException {
-        var soon = new LinkedHashMap<>(parameters);
-        soon.put("within", GLANCE_MILLIS);
+        var withDeadline = new LinkedHashMap<>(parameters);
+        withDeadline.put("within", QUICK_DEADLINE_MILLIS);
         try {
-            return new JsonView(api.ask(question, soon));
-        } catch (CommandException refused) {
+            return new JsonView(api.query(question, withDeadline));
+        } catch (CommandException rejected) {
             // Older releases do not support the deadline parameter. Any other error will recur on
             // the retry.
-            return new JsonView(api.ask(question, parameters));
+            return new JsonView(api.query(question, parameters));
         }
     }
 
     /**
-     * Prints the nodes that have not responded yet, and returns whether the command should wait for them.
+     * Prints the nodes that have not responded yet, and returns whether the command should wait for
+     * them.
      */
-    public boolean goesOn(PrintWriter out, JsonView answer) {
-        var awaited = answer.texts("pending");
-        if (awaited.isEmpty()) {
+    public boolean reportPending(PrintWriter out, JsonView answer) {
+        var pending = answer.texts("pending");
+        if (pending.isEmpty()) {
             return false;
         }
-        var whom =
-                awaited.size() > NAMED_MAX ? awaited.size() + " nodes" : String.join(", ", awaited);
+        var nodes =
+                pending.size() > MAX_LISTED_NODES
+                        ? pending.size() + " nodes"
+                        : String.join(", ", pending);
         out.print(
-                (hurried ? "\ndid not wait for: %s\n" : "\nwaiting for %s ...\n\n").formatted(whom));
+                (noWait ? "\ndid not wait for: %s\n" : "\nwaiting for %s ...\n\n")
+                        .formatted(nodes));
         out.flush();
         return waits();
     }

@@ -3,56 +3,58 @@
 package io.selvedge.node.cluster;
 
 import io.selvedge.node.status.StatusRegistry.Paths;
-import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.PeerPath.PathType;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Delays joining the Akka cluster while the host is overloaded, so that tunnel setup gets the CPU first. The wait ends when the load drops, when the paths to all peers are stable, or when it times out.
- * @param busy returns whether the host is overloaded
+ * Delays joining the Akka cluster while the host is overloaded, so that tunnel setup gets the CPU
+ * first. The wait ends when the load drops, when the paths to all peers are stable, or when it
+ * times out.
+ *
+ * @param overloaded returns whether the host is overloaded
  * @param paths returns the current paths to the peers
- * @param patience the interval between checks, which is also the minimum time for which the paths must be stable
+ * @param interval the interval between checks, which is also the minimum time for which the paths
+ *     must be stable
  */
-public record ClusterJoinGate(BooleanSupplier busy, Supplier<Paths> paths, Duration patience) {
+public record ClusterJoinGate(
+        BooleanSupplier overloaded, Supplier<Paths> paths, Duration interval) {
     /**
-     * The maximum number of intervals to wait without a new direct path. The limit is needed because paths may flap indefinitely.
+     * The maximum number of intervals to wait without a new direct path. The limit is needed
+     * because paths may flap indefinitely.
      */
-    private static final int PATIENCES_MAX = 12;
+    private static final int MAX_INTERVALS = 12;
 
-    /**
-     * The paths must be stable for one additional interval per this many peers.
-     */
-    private static final int PEERS = 8;
+    /** The paths must be stable for one additional interval per this many peers. */
+    private static final int PEERS_PER_INTERVAL = 8;
 
-    /**
-     * Blocks until the node may join the Akka cluster or the thread is interrupted.
-     */
+    /** Blocks until the node may join the Akka cluster or the thread is interrupted. */
     public void await() {
         var before = paths.get();
-        long most = 0;
-        int calm = 0;
-        for (int vain = 0;
-                vain < PATIENCES_MAX
-                        && calm <= before.peers().size() / PEERS
-                        && busy.getAsBoolean()
+        long maxDirect = 0;
+        int stable = 0;
+        for (int waited = 0;
+                waited < MAX_INTERVALS
+                        && stable <= before.peers().size() / PEERS_PER_INTERVAL
+                        && overloaded.getAsBoolean()
                         && !Thread.currentThread().isInterrupted();
-                vain++) {
-            LockSupport.parkNanos(this, patience.toNanos());
+                waited++) {
+            LockSupport.parkNanos(this, interval.toNanos());
             var now = paths.get();
-            calm = now.equals(before) && now.complete() ? calm + 1 : 0;
-            if (direct(now) > most) {
-                most = direct(now);
-                vain = 0;
+            stable = now.equals(before) && now.complete() ? stable + 1 : 0;
+            if (countDirect(now) > maxDirect) {
+                maxDirect = countDirect(now);
+                waited = 0;
             }
             before = now;
         }
     }
 
-    private static long direct(Paths paths) {
+    private static long countDirect(Paths paths) {
         return paths.peers().values().stream()
-                .filter(path -> path.way() == Way.DIRECT || path.way() == Way.LAN)
+                .filter(path -> path.type() == PathType.DIRECT || path.type() == PathType.LAN)
                 .count();
     }
 }

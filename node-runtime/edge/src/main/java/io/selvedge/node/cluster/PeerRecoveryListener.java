@@ -10,11 +10,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Watches health probe results and notifies a listener of peers that have recovered after being down. Not thread-safe.
+ * Watches health probe results and notifies a listener of peers that have recovered after being
+ * down. Not thread-safe.
  */
 public final class PeerRecoveryListener implements Consumer<NodeInput> {
     private final Consumer<Set<Subject>> listener;
-    private final Set<Subject> away = new HashSet<>();
+    private final Set<Subject> down = new HashSet<>();
 
     public PeerRecoveryListener(Consumer<Set<Subject>> listener) {
         this.listener = listener;
@@ -22,18 +23,18 @@ public final class PeerRecoveryListener implements Consumer<NodeInput> {
 
     @Override
     public void accept(NodeInput input) {
-        if (input instanceof NodeInput.Probed(var peers)) {
-            var back = new HashSet<Subject>();
-            away.retainAll(peers.keySet());
+        if (input instanceof NodeInput.PeersProbed(var peers)) {
+            var recovered = new HashSet<Subject>();
+            down.retainAll(peers.keySet());
             peers.forEach((peer, probed) -> {
-                if (probed.health() == Health.DEAD) {
-                    away.add(peer);
-                } else if (probed.health() != Health.UNKNOWN && away.remove(peer)) {
-                    back.add(peer);
+                if (probed.health() == Health.DOWN) {
+                    down.add(peer);
+                } else if (probed.health() != Health.UNKNOWN && down.remove(peer)) {
+                    recovered.add(peer);
                 }
             });
-            if (!back.isEmpty()) {
-                listener.accept(back);
+            if (!recovered.isEmpty()) {
+                listener.accept(recovered);
             }
         }
     }

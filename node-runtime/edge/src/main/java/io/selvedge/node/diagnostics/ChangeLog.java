@@ -13,31 +13,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the most recent changes of the desired state, with the view before and after each change. The log is in memory, and is only filled on the cloud node that reads the manifests. Thread-safe.
+ * Records the most recent changes of the desired state, with the view before and after each change.
+ * The log is in memory, and is only filled on the cloud node that reads the manifests. Thread-safe.
  */
 public final class ChangeLog {
-    static final int KEPT = 16;
+    static final int MAX_CHANGES = 16;
 
     /**
-     * The limit on changes multiplied by nodes. A large fabric retains fewer changes, because each change stores views of all nodes.
+     * The limit on changes multiplied by nodes. A large fabric retains fewer changes, because each
+     * change stores views of all nodes.
      */
-    private static final int NODES_KEPT = 50_000;
+    private static final int MAX_NODE_ENTRIES = 50_000;
 
     /**
-     * The period after the entities have received a change during which new authority records are still attributed to it. The delay is needed because some records come from other cloud nodes. Later records belong to no change.
+     * The period after the entities have received a change during which new authority records are
+     * still attributed to it. The delay is needed because some records come from other cloud nodes.
+     * Later records belong to no change.
      */
-    static final Duration FOLLOWS = Duration.ofSeconds(10);
+    static final Duration SETTLE_TIME = Duration.ofSeconds(10);
 
     private final LongSupplier clock;
     private final Deque<Change> changes = new ArrayDeque<>();
     private @Nullable View latest;
-    private @Nullable Long done;
+    private @Nullable Long deliveredAt;
 
     /**
      * A change of the desired state.
+     *
      * @param id the ID of the new desired state
-     * @param at the time at which the authority started to process the change, in monotonic nanoseconds
-     * @param before the view at that time, or null if this was already the desired state when the node started
+     * @param at the time at which the authority started to process the change, in monotonic
+     *     nanoseconds
+     * @param before the view at that time, or null if this was already the desired state when the
+     *     node started
      * @param after the view after the authority had processed the change
      */
     record Change(String id, long at, @Nullable View before, View after) {}
@@ -46,13 +53,13 @@ public final class ChangeLog {
         this.clock = clock;
     }
 
-    /**
-     * Updates the current view. Must be called whenever the view changes.
-     */
-    public synchronized void believe(View view) {
+    /** Updates the current view. Must be called whenever the view changes. */
+    public synchronized void updateView(View view) {
         latest = view;
         var last = changes.peekLast();
-        if (last != null && (done == null || clock.getAsLong() - done < FOLLOWS.toNanos())) {
+        if (last != null
+                && (deliveredAt == null
+                        || clock.getAsLong() - deliveredAt < SETTLE_TIME.toNanos())) {
             changes.removeLast();
             changes.addLast(new Change(last.id(), last.at(), last.before(), view));
         }
@@ -61,39 +68,37 @@ public final class ChangeLog {
     /**
      * Records the progress of the authority. An ID is null until the authority has such a change.
      *
-     * @param coming the ID of the change that the authority is applying
-     * @param fulfilled the ID of the last change that the authority applied completely
+     * @param pendingId the ID of the change that the authority is applying
+     * @param deliveredId the ID of the last change that the authority applied completely
      */
-    public synchronized void heard(@Nullable String coming, @Nullable String fulfilled) {
-        var believed = latest;
+    public synchronized void heard(@Nullable String pendingId, @Nullable String deliveredId) {
+        var view = latest;
         var last = changes.peekLast();
-        if (coming != null && believed != null && (last == null || !last.id().equals(coming))) {
+        if (pendingId != null && view != null && (last == null || !last.id().equals(pendingId))) {
             changes.addLast(
-                    new Change(
-                            coming, clock.getAsLong(), last == null ? null : believed, believed));
-            done = null;
-            int nodes = Math.max(1, believed.grants().size());
-            while (changes.size() > Math.clamp(NODES_KEPT / nodes, 2, KEPT)) {
+                    new Change(pendingId, clock.getAsLong(), last == null ? null : view, view));
+            deliveredAt = null;
+            int nodes = Math.max(1, view.grants().size());
+            while (changes.size() > Math.clamp(MAX_NODE_ENTRIES / nodes, 2, MAX_CHANGES)) {
                 changes.removeFirst();
             }
         }
-        if (done == null && !changes.isEmpty()) {
-            done =
-                    Objects.equals(changes.getLast().id(), fulfilled)
+        if (deliveredAt == null && !changes.isEmpty()) {
+            deliveredAt =
+                    Objects.equals(changes.getLast().id(), deliveredId)
                             ? (Long) clock.getAsLong()
                             : null;
         }
     }
 
-    /**
-     * Returns the retained changes, oldest first.
-     */
+    /** Returns the retained changes, oldest first. */
     synchronized List<Change> changes() {
         return List.copyOf(changes);
     }
 
     /**
-     * Returns the index of the latest change whose ID starts with the given prefix, or -1 if there is none.
+     * Returns the index of the latest change whose ID starts with the given prefix, or -1 if there
+     * is none.
      */
     static int find(List<Change> changes, String id) {
         int index = changes.size() - 1;
@@ -103,16 +108,15 @@ public final class ChangeLog {
         return index;
     }
 
-    /**
-     * Returns the error message for a change ID that is not in the log.
-     */
-    static String without(List<Change> known, String id) {
+    /** Returns the error message for a change ID that is not in the log. */
+    static String notFoundMessage(List<Change> known, String id) {
         return known.isEmpty()
-                ? "this node has no record of changes: run the command on the cloud" + " node that reads the manifests"
+                ? "this node has no record of changes: run the command on the cloud"
+                        + " node that reads the manifests"
                 : "change '%s' is not among the last %d changes since this node started: %s"
                         .formatted(
                                 id,
-                                KEPT,
+                                MAX_CHANGES,
                                 known.reversed().stream()
                                         .map(Change::id)
                                         .collect(Collectors.joining(", ")));

@@ -6,7 +6,7 @@ import io.selvedge.explain.GrantDigest;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.ChangeLog.Change;
-import io.selvedge.node.status.ApplyHistory.Arrival;
+import io.selvedge.node.status.ApplyHistory.AppliedRevision;
 import io.selvedge.node.status.HistogramSnapshot;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
@@ -24,186 +24,189 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes from the nodes' responses which nodes have applied a change of the desired state, and how long that took. The result follows {@code convergence.schema.json}.
- * <p>A node that has converged on a later change has also converged on all earlier changes. A node that does not respond is never considered converged.
+ * Computes from the nodes' responses which nodes have applied a change of the desired state, and
+ * how long that took. The result follows {@code convergence.schema.json}.
+ *
+ * <p>A node that has converged on a later change has also converged on all earlier changes. A node
+ * that does not respond is never considered converged.
  */
 final class ConvergenceReport {
-    private static final double SECOND = 1e9;
+    private static final double NANOS_PER_SECOND = 1e9;
 
     private final View view;
     private final List<Change> changes;
-    private final List<SortedSet<Subject>> concerned;
-    private final List<Asked> nodes;
-    private final Moment now;
+    private final List<SortedSet<Subject>> affected;
+    private final List<NodeResponse> nodes;
+    private final QueryTime now;
 
-    /**
-     * The check results and apply times that one node reported.
-     */
-    record Asked(Subject node, String site, NodeCheckResult checked, ApplyTimes landed) {}
+    /** The check results and apply times that one node reported. */
+    record NodeResponse(Subject node, String site, NodeCheckResult checks, ApplyTimes applyTimes) {}
 
     /**
      * The time at which the nodes were queried.
+     *
      * @param nanos the same time on the monotonic clock
-     * @param seen the time of each node's last successful probe, by node name
+     * @param lastSeen the time of each node's last successful probe, by node name
      */
-    record Moment(Instant time, long nanos, Map<String, Instant> seen) {
+    record QueryTime(Instant time, long nanos, Map<String, Instant> lastSeen) {
         Instant at(long then) {
             return time.minusNanos(nanos - then);
         }
     }
 
-    /**
-     * The convergence state of a node with respect to one change.
-     */
+    /** The convergence state of a node with respect to one change. */
     private enum State {
-        CARRIES,
-        /**
-         * The change is applied on the host, but not all tunnels have been healthy since.
-         */
-        HELD,
-        BEHIND,
+        HEALTHY,
+        /** The change is applied on the host, but not all tunnels have been healthy since. */
+        SYNCED,
+        OUTDATED,
         UNKNOWN
     }
 
     /**
      * The progress of one node in applying one change.
+     *
      * @param change the index of the change, or -1 for the current view if no change is known
-     * @param arrival the revision with which the node applied the change, or null if it is unknown
+     * @param revision the revision with which the node applied the change, or null if it is unknown
      */
-    private record Progress(Asked of, int change, State state, @Nullable Arrival arrival) {}
+    private record Progress(
+            NodeResponse response, int change, State state, @Nullable AppliedRevision revision) {}
 
     /**
      * Creates a report from the nodes' responses.
+     *
      * @param view the current view
      * @param changes the recent changes, oldest first
      */
-    ConvergenceReport(View view, List<Change> changes, List<Asked> nodes, Moment now) {
+    ConvergenceReport(View view, List<Change> changes, List<NodeResponse> nodes, QueryTime now) {
         this.view = view;
         this.changes = List.copyOf(changes);
-        this.concerned = changes.stream().map(ConvergenceReport::concerned).toList();
+        this.affected = changes.stream().map(ConvergenceReport::affected).toList();
         this.nodes =
-                nodes.stream().sorted(Comparator.comparing(each -> each.checked().node())).toList();
+                nodes.stream().sorted(Comparator.comparing(each -> each.checks().node())).toList();
         this.now = now;
     }
 
-    private static SortedSet<Subject> concerned(Change change) {
+    private static SortedSet<Subject> affected(Change change) {
         var before = change.before();
         return before == null
                 ? new TreeSet<>(change.after().grants().keySet())
-                : GrantDigest.concerned(before, change.after());
+                : GrantDigest.affectedNodes(before, change.after());
     }
 
     /**
-     * Returns the report for all changes: the latencies by site, and the nodes that have not converged on their latest change.
+     * Returns the report for all changes: the latencies by site, and the nodes that have not
+     * converged on their latest change.
      */
     Map<String, @Nullable Object> ofAll() {
         var sites = new TreeMap<String, Site>();
         var latest = new ArrayList<Progress>();
-        var behind = new ArrayList<Progress>();
+        var lagging = new ArrayList<Progress>();
         for (var node : nodes) {
             var progress = progress(node, newest(node.node()));
-            var landed = node.landed();
+            var applyTimes = node.applyTimes();
             sites.merge(
                     node.site(),
-                    Site.of(progress.state(), landed.toKernel(), landed.toCarries()),
+                    Site.of(progress.state(), applyTimes.toKernel(), applyTimes.toHealthy()),
                     Site::with);
             if (progress.change() == changes.size() - 1) {
                 latest.add(progress);
             }
-            if (progress.state() != State.CARRIES) {
-                behind.add(progress);
+            if (progress.state() != State.HEALTHY) {
+                lagging.add(progress);
             }
         }
-        return body(changes.size() - 1, latest, sites, behind);
+        return body(changes.size() - 1, latest, sites, lagging);
     }
 
     /**
-     * Returns the report for the change with the given index, which lists all nodes that the change affected.
+     * Returns the report for the change with the given index, which lists all nodes that the change
+     * affected.
      */
     Map<String, @Nullable Object> of(int index) {
         var sites = new TreeMap<String, Site>();
         var all = new ArrayList<Progress>();
         for (var node : nodes) {
-            if (concerned.get(index).contains(node.node())) {
+            if (affected.get(index).contains(node.node())) {
                 var progress = progress(node, index);
                 all.add(progress);
                 sites.merge(
                         node.site(),
                         Site.of(
                                 progress.state(),
-                                once(toKernel(progress)),
-                                once(toCarries(progress))),
+                                singleSample(toKernel(progress)),
+                                singleSample(toHealthy(progress))),
                         Site::with);
             }
         }
         return body(index, all, sites, all);
     }
 
-    private static HistogramSnapshot once(@Nullable Double seconds) {
-        return seconds == null
-                ? HistogramSnapshot.NOTHING
-                : HistogramSnapshot.NOTHING.with(seconds);
+    private static HistogramSnapshot singleSample(@Nullable Double seconds) {
+        return seconds == null ? HistogramSnapshot.EMPTY : HistogramSnapshot.EMPTY.with(seconds);
     }
 
-    /**
-     * Returns the index of the latest change that affected a node, or -1 if none is known.
-     */
+    /** Returns the index of the latest change that affected a node, or -1 if none is known. */
     private int newest(Subject node) {
         int index = changes.size() - 1;
-        while (index >= 0 && !concerned.get(index).contains(node)) {
+        while (index >= 0 && !affected.get(index).contains(node)) {
             index--;
         }
         return index;
     }
 
-    private Progress progress(Asked asked, int change) {
-        var checked = asked.checked();
-        if (checked.problem() != null) {
-            return new Progress(asked, change, State.UNKNOWN, null);
+    private Progress progress(NodeResponse response, int change) {
+        var checks = response.checks();
+        if (checks.problem() != null) {
+            return new Progress(response, change, State.UNKNOWN, null);
         }
-        var wanted = wanted(asked.node(), change);
-        var arrivals = asked.landed().arrivals();
-        var came =
-                arrivals.stream()
-                        .filter(each -> wanted.contains(each.told()) && isSince(each, change))
+        var expectedDigests = expectedDigests(response.node(), change);
+        var revisions = response.applyTimes().revisions();
+        var matching =
+                revisions.stream()
+                        .filter(each ->
+                                expectedDigests.contains(each.digest()) && isSince(each, change))
                         .toList();
-        var first = came.isEmpty() ? null : came.getFirst();
-        for (var each : came) {
-            if (each.carriedAt() != null) {
-                return new Progress(asked, change, State.CARRIES, each);
+        var first = matching.isEmpty() ? null : matching.getFirst();
+        for (var each : matching) {
+            if (each.healthyAt() != null) {
+                return new Progress(response, change, State.HEALTHY, each);
             }
         }
-        boolean holds =
-                checked.current()
-                        && (arrivals.isEmpty()
-                                || arrivals.getLast()
-                                        .told()
-                                        .equals(GrantDigest.told(view, asked.node())));
+        boolean applied =
+                checks.current()
+                        && (revisions.isEmpty()
+                                || revisions
+                                        .getLast()
+                                        .digest()
+                                        .equals(GrantDigest.expectedOn(view, response.node())));
         var state =
-                holds && checked.health().equals("healthy")
-                        ? State.CARRIES
-                        : holds || first != null ? State.HELD : State.BEHIND;
-        return new Progress(asked, change, state, first);
+                applied && checks.health().equals("healthy")
+                        ? State.HEALTHY
+                        : applied || first != null ? State.SYNCED : State.OUTDATED;
+        return new Progress(response, change, state, first);
     }
 
     /**
-     * Returns the configuration digests that show that a node has received the given change or a later one.
+     * Returns the configuration digests that show that a node has received the given change or a
+     * later one.
      */
-    private Set<String> wanted(Subject node, int change) {
-        var wanted = new HashSet<>(Set.of(GrantDigest.told(view, node)));
+    private Set<String> expectedDigests(Subject node, int change) {
+        var expectedDigests = new HashSet<>(Set.of(GrantDigest.expectedOn(view, node)));
         for (int later = Math.max(change, 0); later < changes.size(); later++) {
-            if (concerned.get(later).contains(node)) {
-                wanted.add(GrantDigest.told(changes.get(later).after(), node));
+            if (affected.get(later).contains(node)) {
+                expectedDigests.add(GrantDigest.expectedOn(changes.get(later).after(), node));
             }
         }
-        return wanted;
+        return expectedDigests;
     }
 
     /**
-     * Returns whether a revision was applied after the change started. An earlier desired state may have had the same digest.
+     * Returns whether a revision was applied after the change started. An earlier desired state may
+     * have had the same digest.
      */
-    private boolean isSince(Arrival arrival, int change) {
-        return !isTimed(change) || arrival.heldAt() - changes.get(change).at() >= 0;
+    private boolean isSince(AppliedRevision revision, int change) {
+        return !isTimed(change) || revision.appliedAt() - changes.get(change).at() >= 0;
     }
 
     private boolean isTimed(int change) {
@@ -211,29 +214,29 @@ final class ConvergenceReport {
     }
 
     private @Nullable Double toKernel(Progress progress) {
-        var arrival = progress.arrival();
-        return arrival == null ? null : seconds(progress, arrival.heldAt());
+        var revision = progress.revision();
+        return revision == null ? null : seconds(progress, revision.appliedAt());
     }
 
-    private @Nullable Double toCarries(Progress progress) {
-        var arrival = progress.arrival();
-        return arrival == null ? null : seconds(progress, arrival.carriedAt());
+    private @Nullable Double toHealthy(Progress progress) {
+        var revision = progress.revision();
+        return revision == null ? null : seconds(progress, revision.healthyAt());
     }
 
     private @Nullable Double seconds(Progress progress, @Nullable Long at) {
-        var arrival = progress.arrival();
-        return at != null && arrival != null && arrival.fresh() && isTimed(progress.change())
-                ? (Double) ((at - changes.get(progress.change()).at()) / SECOND)
+        var revision = progress.revision();
+        return at != null && revision != null && revision.fresh() && isTimed(progress.change())
+                ? (Double) ((at - changes.get(progress.change()).at()) / NANOS_PER_SECOND)
                 : null;
     }
 
     private Map<String, @Nullable Object> body(
             int change,
-            Collection<Progress> concerned,
+            Collection<Progress> affected,
             Map<String, Site> sites,
             Collection<Progress> listed) {
         var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("change", change < 0 ? null : fields(change, concerned));
+        body.put("change", change < 0 ? null : fields(change, affected));
         body.put(
                 "sites",
                 sites.entrySet().stream()
@@ -243,46 +246,47 @@ final class ConvergenceReport {
         return body;
     }
 
-    private Map<String, @Nullable Object> fields(int change, Collection<Progress> concerned) {
+    private Map<String, @Nullable Object> fields(int change, Collection<Progress> affected) {
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("id", changes.get(change).id());
         fields.put("at", isTimed(change) ? time(changes.get(change).at()) : null);
-        fields.put("nodes", concerned.size());
+        fields.put("nodes", affected.size());
         fields.put(
-                "healthy",
-                concerned.stream().filter(each -> each.state() == State.CARRIES).count());
+                "healthy", affected.stream().filter(each -> each.state() == State.HEALTHY).count());
         return fields;
     }
 
     private Map<String, @Nullable Object> fields(Progress progress) {
-        var node = progress.of();
-        int carried = carried(node);
+        var node = progress.response();
+        int lastConverged = lastConverged(node);
         var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("node", node.checked().node());
+        fields.put("node", node.checks().node());
         fields.put("site", node.site());
         fields.put("state", EnumNames.lower(progress.state()));
         fields.put("desired", id(newest(node.node())));
-        fields.put("healthy", id(carried));
-        fields.put("since", since(progress, carried));
+        fields.put("healthy", id(lastConverged));
+        fields.put("since", since(progress, lastConverged));
         fields.put("toKernelSeconds", toKernel(progress));
-        fields.put("toHealthySeconds", toCarries(progress));
-        fields.put("why", why(progress));
+        fields.put("toHealthySeconds", toHealthy(progress));
+        fields.put("why", reason(progress));
         return fields;
     }
 
     /**
-     * Returns the index of the latest change on which a node is known to have converged, or -1 if it is not among the retained changes.
+     * Returns the index of the latest change on which a node is known to have converged, or -1 if
+     * it is not among the retained changes.
      */
-    private int carried(Asked node) {
-        var told =
-                node.landed().arrivals().reversed().stream()
-                        .filter(each -> each.carriedAt() != null)
-                        .map(Arrival::told)
+    private int lastConverged(NodeResponse node) {
+        var digest =
+                node.applyTimes().revisions().reversed().stream()
+                        .filter(each -> each.healthyAt() != null)
+                        .map(AppliedRevision::digest)
                         .findFirst()
                         .orElse("");
-        int index = told.isEmpty() ? -1 : changes.size() - 1;
+        int index = digest.isEmpty() ? -1 : changes.size() - 1;
         while (index >= 0
-                && !told.equals(GrantDigest.told(changes.get(index).after(), node.node()))) {
+                && !digest.equals(
+                        GrantDigest.expectedOn(changes.get(index).after(), node.node()))) {
             index--;
         }
         return index;
@@ -292,18 +296,18 @@ final class ConvergenceReport {
         return change < 0 ? null : changes.get(change).id();
     }
 
-    private @Nullable String since(Progress progress, int carried) {
-        var node = progress.of();
-        var arrival = progress.arrival();
+    private @Nullable String since(Progress progress, int lastConverged) {
+        var node = progress.response();
+        var revision = progress.revision();
         return switch (progress.state()) {
-            case CARRIES ->
-                    arrival == null || arrival.carriedAt() == null
+            case HEALTHY ->
+                    revision == null || revision.healthyAt() == null
                             ? null
-                            : time(arrival.carriedAt());
-            case HELD -> arrival == null ? null : time(arrival.heldAt());
-            case BEHIND -> {
-                int missed = carried + 1;
-                while (missed < changes.size() && !concerned.get(missed).contains(node.node())) {
+                            : time(revision.healthyAt());
+            case SYNCED -> revision == null ? null : time(revision.appliedAt());
+            case OUTDATED -> {
+                int missed = lastConverged + 1;
+                while (missed < changes.size() && !affected.get(missed).contains(node.node())) {
                     missed++;
                 }
                 yield missed < changes.size() && isTimed(missed)
@@ -311,22 +315,23 @@ final class ConvergenceReport {
                         : null;
             }
             case UNKNOWN -> {
-                var seen = now.seen().get(node.checked().node());
-                yield seen == null ? null : seen.toString();
+                var lastSeen = now.lastSeen().get(node.checks().node());
+                yield lastSeen == null ? null : lastSeen.toString();
             }
         };
     }
 
-    private static @Nullable String why(Progress progress) {
-        var checked = progress.of().checked();
+    private static @Nullable String reason(Progress progress) {
+        var checks = progress.response().checks();
         return switch (progress.state()) {
-            case CARRIES -> null;
-            case UNKNOWN -> checked.problem();
-            case HELD, BEHIND ->
-                    !checked.wrong().isEmpty()
-                            ? checked.wrong().getFirst()
-                            : progress.state() == State.HELD
-                                    ? "the change is applied, but the tunnels have not" + " been confirmed healthy yet"
+            case HEALTHY -> null;
+            case UNKNOWN -> checks.problem();
+            case SYNCED, OUTDATED ->
+                    !checks.errors().isEmpty()
+                            ? checks.errors().getFirst()
+                            : progress.state() == State.SYNCED
+                                    ? "the change is applied, but the tunnels have not"
+                                            + " been confirmed healthy yet"
                                     : "the node has not received or applied the change yet";
         };
     }
@@ -335,49 +340,47 @@ final class ConvergenceReport {
         return now.at(at).toString();
     }
 
-    /**
-     * The aggregated convergence counts and latencies of the nodes of one site.
-     */
+    /** The aggregated convergence counts and latencies of the nodes of one site. */
     private record Site(
             long nodes,
-            long carrying,
-            long silent,
+            long converged,
+            long unresponsive,
             HistogramSnapshot toKernel,
-            HistogramSnapshot toCarries) {
-        static Site of(State state, HistogramSnapshot toKernel, HistogramSnapshot toCarries) {
+            HistogramSnapshot toHealthy) {
+        static Site of(State state, HistogramSnapshot toKernel, HistogramSnapshot toHealthy) {
             return new Site(
                     1,
-                    state == State.CARRIES ? 1 : 0,
+                    state == State.HEALTHY ? 1 : 0,
                     state == State.UNKNOWN ? 1 : 0,
                     toKernel,
-                    toCarries);
+                    toHealthy);
         }
 
         Site with(Site other) {
             return new Site(
                     nodes + other.nodes,
-                    carrying + other.carrying,
-                    silent + other.silent,
+                    converged + other.converged,
+                    unresponsive + other.unresponsive,
                     toKernel.with(other.toKernel),
-                    toCarries.with(other.toCarries));
+                    toHealthy.with(other.toHealthy));
         }
 
         Map<String, Object> fields(String site) {
             var fields = new LinkedHashMap<String, Object>();
             fields.put("site", site);
             fields.put("nodes", nodes);
-            fields.put("healthy", carrying);
-            fields.put("unresponsive", silent);
+            fields.put("healthy", converged);
+            fields.put("unresponsive", unresponsive);
             fields.put("toKernel", fields(toKernel));
-            fields.put("toHealthy", fields(toCarries));
+            fields.put("toHealthy", fields(toHealthy));
             return fields;
         }
 
-        private static Map<String, @Nullable Object> fields(HistogramSnapshot spread) {
+        private static Map<String, @Nullable Object> fields(HistogramSnapshot histogram) {
             var fields = new LinkedHashMap<String, @Nullable Object>();
-            fields.put("changes", spread.count());
-            fields.put("p50Seconds", spread.percentile(50));
-            fields.put("p99Seconds", spread.percentile(99));
+            fields.put("changes", histogram.count());
+            fields.put("p50Seconds", histogram.percentile(50));
+            fields.put("p99Seconds", histogram.percentile(99));
             return fields;
         }
     }

@@ -24,7 +24,7 @@ import io.selvedge.node.diagnostics.PeerRequest.FlightRecord;
 import io.selvedge.node.diagnostics.PeerRequest.Lookup;
 import io.selvedge.node.diagnostics.PeerRequest.Path;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.Decided;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,70 +43,72 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers diagnostic queries that need information from several nodes, such as {@code explain}, {@code doctor} and {@code ping}, by querying each node involved.
- * <p>Responses have the form {@code {"status": .., "body": ..}} with HTTP status codes. Thread-safe. Calls block for at most a few seconds.
+ * Answers diagnostic queries that need information from several nodes, such as {@code explain},
+ * {@code doctor} and {@code ping}, by querying each node involved.
+ *
+ * <p>Responses have the form {@code {"status": .., "body": ..}} with HTTP status codes.
+ * Thread-safe. Calls block for at most a few seconds.
  */
 public final class DiagnosticsService {
-    private final StatusRegistry board;
-    private final RemoteNodeClient others;
-    private final Pings pings;
+    private final StatusRegistry statusRegistry;
+    private final RemoteNodeClient remoteNodes;
+    private final PingService pings;
     private final ChangeLog changes;
     private final PairDiagnostics pairs;
     private final Supplier<List<String>> problems;
-    private final NodeQueryRouter viewpoints;
+    private final NodeQueryRouter queryRouter;
 
     /**
      * Creates the service for the local node.
-     * @param absent see {@link NodeAuthority#absent}
+     *
+     * @param absenceReason see {@link NodeAuthority#absenceReason}
      * @param problems see {@link NodeAuthority#problems}
      */
     public DiagnosticsService(
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             ChangeLog changes,
-            Others others,
-            Pods pods,
-            Function<String, Optional<String>> absent,
+            QueryTransport remoteNodes,
+            EchoSender echoSender,
+            Function<String, Optional<String>> absenceReason,
             Supplier<List<String>> problems) {
         this.problems = problems;
-        var meant = new NodeNameResolver(absent);
-        this.board = board;
+        var nodeResolver = new NodeNameResolver(absenceReason);
+        this.statusRegistry = statusRegistry;
         this.changes = changes;
-        this.others = new RemoteNodeClient(board, others);
-        this.viewpoints = new NodeQueryRouter(board, this.others, meant);
-        this.pings = new Pings(this.others, pods, meant);
-        this.pairs = new PairDiagnostics(board, this.others, pings, meant);
+        this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
+        this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
+        this.pings = new PingService(this.remoteNodes, echoSender, nodeResolver);
+        this.pairs = new PairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
     }
 
-    /**
-     * The transport for queries to other nodes, which answer them with {@link #tell}.
-     */
+    /** The transport for queries to other nodes, which answer them with {@link #answerRemote}. */
     @FunctionalInterface
-    public interface Others {
+    public interface QueryTransport {
         /**
          * Sends a query to one node.
+         *
          * @param node the node's fabric address
-         * @return the response; fails on timeout, or with an {@link IllegalStateException} if the query could not be sent
+         * @return the response; fails on timeout, or with an {@link IllegalStateException} if the
+         *     query could not be sent
          */
-        CompletionStage<String> ask(IpAddress node, String question, Duration patience);
+        CompletionStage<String> query(IpAddress node, String query, Duration timeout);
     }
 
     /**
-     * Sends ICMP echo requests from a pod's network, like {@link io.selvedge.driver.ip.PodEcho}.
+     * Sends ICMP echo requests from a pod's network, like {@link io.selvedge.driver.ip.PodPinger}.
      */
     @FunctionalInterface
-    public interface Pods {
+    public interface EchoSender {
         List<Double> echo(@Nullable IpAddress source, IpAddress to, int count) throws IOException;
     }
 
-    /**
-     * Thrown when a diagnostic query fails. Has an HTTP status code and a message for the user.
-     */
-    static final class Problem extends RuntimeException {
+    /** Thrown when a diagnostic query fails. Has an HTTP status code and a message for the user. */
+    static final class QueryException extends RuntimeException {
         private static final long serialVersionUID = 1;
         private final int status;
 
-        Problem(int status, String says) {
-            super(says);
+        QueryException(int status, String message) {
+            super(message);
             this.status = status;
         }
     }
@@ -125,192 +127,202 @@ public final class DiagnosticsService {
     /** Answers a request with a JSON document, and may block while other nodes are queried. */
     public String answer(DiagnosticsRequest request) {
         try {
-            var decided = decided();
+            var state = state();
             var body =
                     switch (request) {
                         case Explain(var from, var to, var within) ->
-                                pairs.explain(decided, from, to, new QueryDeadline(within));
-                        case Checks(var within) -> checks(decided, new QueryDeadline(within));
-                        case Convergence(var change) -> convergence(decided, change);
-                        case Service(var name, var from) -> viewpoints.service(decided, name, from);
+                                pairs.explain(state, from, to, new QueryDeadline(within));
+                        case Checks(var within) -> checks(state, new QueryDeadline(within));
+                        case Convergence(var change) -> convergence(state, change);
+                        case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->
-                                viewpoints.resolve(decided, name, type, from);
+                                queryRouter.resolve(state, name, type, from);
                         case Queries(var from) ->
-                                new DnsDiagnostics(board, decided.view()).queries(from);
+                                new DnsDiagnostics(statusRegistry, state.view()).queries(from);
                         case Ping(var from, var to, var count) ->
-                                pings.ping(decided, from, to, count);
+                                pings.ping(state, from, to, count);
                     };
             return answer(200, body);
-        } catch (Problem problem) {
+        } catch (QueryException problem) {
             return answer(problem.status, Map.of("problem", String.valueOf(problem.getMessage())));
         }
     }
 
     /**
-     * Answers a query that another node sent through {@link Others}. Returns an empty string if the sender is not allowed to send that query. May block while waiting for echo replies.
+     * Answers a query that another node sent through {@link QueryTransport}. Returns an empty
+     * string if the sender is not allowed to send that query. May block while waiting for echo
+     * replies.
      */
-    public String tell(IpAddress asker, String question) {
-        var decided = board.decided();
-        var who = decided == null ? null : decided.view().nodeAt(asker);
-        if (decided == null || who == null) {
+    public String answerRemote(IpAddress sender, String query) {
+        var state = statusRegistry.viewAndPlan();
+        var senderNode = state == null ? null : state.view().nodeAt(sender);
+        if (state == null || senderNode == null) {
             return "";
         }
-        var request = PeerRequest.parse(question);
+        var request = PeerRequest.parse(query);
         // An edge may query only its own tunnel to this node.
         if (request == null
-                || !(isCloud(decided, who)
+                || !(isCloud(state, senderNode)
                         || request instanceof FlightRecord
-                        || request.equals(new Path(who.toString())))) {
+                        || request.equals(new Path(senderNode.toString())))) {
             return "";
         }
-        var self = decided.plan().self();
+        var self = state.plan().self();
         return switch (request) {
             case Path(var to) ->
-                    to.equals(self.toString()) ? "" : json(pairs.own(decided, to).fields());
+                    to.equals(self.toString())
+                            ? ""
+                            : json(pairs.explainLocally(state, to).fields());
             case Check(var revision) ->
                     json(
-                            NodeCheckResult.own(name(decided, self), board, decided, revision)
+                            NodeCheckResult.local(
+                                            name(state, self), statusRegistry, state, revision)
                                     .fields());
-            case Applied() -> json(ApplyTimes.own(board).fields(System.nanoTime()));
+            case Applied() -> json(ApplyTimes.local(statusRegistry).fields(System.nanoTime()));
             case FlightRecord() ->
-                    FlightRecordWriter.answer(board.flights().of(name(decided, who)));
+                    FlightRecordWriter.answer(
+                            statusRegistry.flightRecorder().of(name(state, senderNode)));
             case Endpoints(var service) ->
-                    json(ServiceDiagnostics.own(board, decided.view(), service));
-            case Lookup(var name, var type) -> json(viewpoints.resolved(decided, name, type));
-            case Echo echo -> json(pings.echo(decided, echo));
+                    json(ServiceDiagnostics.local(statusRegistry, state.view(), service));
+            case Lookup(var name, var type) -> json(queryRouter.resolveLocally(state, name, type));
+            case Echo echo -> json(pings.echo(state, echo));
         };
     }
 
     /**
-     * Fetches a peer's flight record of its tunnel to this node. The result fails if the peer is unreachable.
+     * Fetches a peer's flight record of its tunnel to this node. The result fails if the peer is
+     * unreachable.
      */
-    public CompletionStage<String> flight(String peer) {
-        var decided = board.decided();
-        var path = board.paths().peers().get(peer);
-        var node = decided == null ? null : Explainer.find(decided.view(), peer);
-        return decided == null || node == null || path == null || path.state() != PeerPath.State.UP
+    public CompletionStage<String> fetchFlightRecord(String peer) {
+        var state = statusRegistry.viewAndPlan();
+        var path = statusRegistry.paths().peers().get(peer);
+        var node = state == null ? null : Explainer.find(state.view(), peer);
+        return state == null || node == null || path == null || path.state() != PeerPath.State.UP
                 ? CompletableFuture.failedStage(
                         new IllegalStateException("no path to " + peer + " is up"))
-                : others.way()
-                        .ask(
-                                grant(decided, node).fabricAddress(),
+                : remoteNodes
+                        .transport()
+                        .query(
+                                grant(state, node).fabricAddress(),
                                 new FlightRecord().line(),
                                 Duration.ofSeconds(4));
     }
 
-    /**
-     * Collects the check results of all nodes, in the format of {@code checks.schema.json}.
-     */
-    private Map<String, @Nullable Object> checks(Decided decided, QueryDeadline glance) {
+    /** Collects the check results of all nodes, in the format of {@code checks.schema.json}. */
+    private Map<String, @Nullable Object> checks(ViewAndPlan state, QueryDeadline deadline) {
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put(
                 "nodes",
-                others.each(decided, glance, node -> check(decided, node)).stream()
+                remoteNodes.queryAll(state, deadline, node -> check(state, node)).stream()
                         .sorted(Comparator.comparing(NodeCheckResult::node))
                         .map(NodeCheckResult::fields)
                         .toList());
-        var view = decided.view();
+        var view = state.view();
         var communities = new LinkedHashMap<String, List<String>>();
         for (var community : view.communities().keySet()) {
             communities.put(
                     community,
-                    view.members(community).stream().map(node -> name(decided, node)).toList());
+                    view.members(community).stream().map(node -> name(state, node)).toList());
         }
         body.put("communities", communities);
         body.put("problems", problems.get());
-        body.put("pending", glance.awaited());
+        body.put("pending", deadline.pending());
         return body;
     }
 
     /**
-     * Builds the convergence report for the given change, or for all changes if it is null, in the format of {@code convergence.schema.json}.
+     * Builds the convergence report for the given change, or for all changes if it is null, in the
+     * format of {@code convergence.schema.json}.
      */
-    private Map<String, @Nullable Object> convergence(Decided decided, @Nullable String change) {
+    private Map<String, @Nullable Object> convergence(ViewAndPlan state, @Nullable String change) {
         if (change != null) {
             index(changes.changes(), change);
         }
         var nodes =
-                others.each(
-                        decided,
+                remoteNodes.queryAll(
+                        state,
                         new QueryDeadline(null),
                         node ->
-                                check(decided, node)
+                                check(state, node)
                                         .thenCombine(
-                                                landed(decided, node),
-                                                (checked, landed) ->
-                                                        new ConvergenceReport.Asked(
+                                                applyTimes(state, node),
+                                                (checked, applyTimes) ->
+                                                        new ConvergenceReport.NodeResponse(
                                                                 node,
-                                                                grant(decided, node).site(),
+                                                                grant(state, node).site(),
                                                                 checked,
-                                                                landed)));
+                                                                applyTimes)));
         long nanos = System.nanoTime();
         var time = Instant.now();
-        var seen = board.tunnels().provenAt(time, nanos / 1_000_000);
+        var lastSeen = statusRegistry.tunnels().lastProbeSuccess(time, nanos / 1_000_000);
         var known = changes.changes();
-        var uptake =
+        var report =
                 new ConvergenceReport(
-                        decided().view(),
+                        state().view(),
                         known,
                         nodes,
-                        new ConvergenceReport.Moment(time, nanos, seen));
-        return change == null ? uptake.ofAll() : uptake.of(index(known, change));
+                        new ConvergenceReport.QueryTime(time, nanos, lastSeen));
+        return change == null ? report.ofAll() : report.of(index(known, change));
     }
 
     private static int index(List<ChangeLog.Change> known, String change) {
         int index = ChangeLog.find(known, change);
         if (index < 0) {
-            throw new Problem(404, ChangeLog.without(known, change));
+            throw new QueryException(404, ChangeLog.notFoundMessage(known, change));
         }
         return index;
     }
 
-    private CompletionStage<ApplyTimes> landed(Decided decided, Subject node) {
-        return node.equals(decided.plan().self())
-                ? CompletableFuture.completedStage(ApplyTimes.own(board))
-                : others.ask(
-                        decided,
+    private CompletionStage<ApplyTimes> applyTimes(ViewAndPlan state, Subject node) {
+        return node.equals(state.plan().self())
+                ? CompletableFuture.completedStage(ApplyTimes.local(statusRegistry))
+                : remoteNodes.query(
+                        state,
                         node,
                         new Applied(),
-                        told -> ApplyTimes.of(told, System.nanoTime()),
-                        _ -> ApplyTimes.UNTOLD);
+                        reply -> ApplyTimes.of(reply, System.nanoTime()),
+                        _ -> ApplyTimes.NOT_REPORTED);
     }
 
-    private CompletionStage<NodeCheckResult> check(Decided decided, Subject node) {
-        var name = name(decided, node);
-        var revision = GrantDigest.of(decided.view(), node);
-        return node.equals(decided.plan().self())
+    private CompletionStage<NodeCheckResult> check(ViewAndPlan state, Subject node) {
+        var name = name(state, node);
+        var revision = GrantDigest.of(state.view(), node);
+        return node.equals(state.plan().self())
                 ? CompletableFuture.completedStage(
-                        NodeCheckResult.own(name, board, decided, revision))
-                : others.ask(
-                        decided,
+                        NodeCheckResult.local(name, statusRegistry, state, revision))
+                : remoteNodes.query(
+                        state,
                         node,
                         new Check(revision),
-                        told -> NodeCheckResult.of(name, told),
-                        why -> NodeCheckResult.silent(name, name + " " + why));
+                        reply -> NodeCheckResult.of(name, reply),
+                        why -> NodeCheckResult.unresponsive(name, name + " " + why));
     }
 
-    private Decided decided() {
-        var decided = board.decided();
-        if (decided == null || decided.view().grant(decided.plan().self()) == null) {
-            var ended = board.faults().standing().get(StatusRegistry.GRANT);
-            throw new Problem(
+    private ViewAndPlan state() {
+        var state = statusRegistry.viewAndPlan();
+        if (state == null || state.view().grant(state.plan().self()) == null) {
+            var grantFault = statusRegistry.faults().active().get(StatusRegistry.GRANT_FAULT);
+            throw new QueryException(
                     503,
-                    ended == null ? "this node has not received the fabric's configuration yet: try" + " again shortly" : ended);
+                    grantFault == null
+                            ? "this node has not received the fabric's configuration yet: try"
+                                    + " again shortly"
+                            : grantFault);
         }
-        return decided;
+        return state;
     }
 
-    static boolean isCloud(Decided decided, Subject node) {
-        var grant = decided.view().grant(node);
+    static boolean isCloud(ViewAndPlan state, Subject node) {
+        var grant = state.view().grant(node);
         return grant != null && grant.payload().roles().contains(Role.CLOUD);
     }
 
-    static String name(Decided decided, Subject node) {
-        return grant(decided, node).name();
+    static String name(ViewAndPlan state, Subject node) {
+        return grant(state, node).name();
     }
 
-    static NodeGrant grant(Decided decided, Subject node) {
-        return Objects.requireNonNull(decided.view().grant(node)).payload();
+    static NodeGrant grant(ViewAndPlan state, Subject node) {
+        return Objects.requireNonNull(state.view().grant(node)).payload();
     }
 
     private static String answer(int status, Map<String, ? extends @Nullable Object> body) {

@@ -6,9 +6,9 @@ import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Question;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.dns.resolve.Origin;
 import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.resolve.Resolution;
+import io.selvedge.dns.resolve.ResponseOrigin;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.explain.Explainer;
@@ -31,27 +31,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers diagnostic queries about a node's DNS server, in the formats of {@code resolve.schema.json} and {@code queries.schema.json}.
+ * Answers diagnostic queries about a node's DNS server, in the formats of {@code
+ * resolve.schema.json} and {@code queries.schema.json}.
  */
-record DnsDiagnostics(StatusRegistry board, View view) {
-    /**
-     * The maximum number of records and of endpoints in a response, which bounds its size.
-     */
-    private static final int SHOWN_MAX = 60;
+record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
+    /** The maximum number of records and of endpoints in a response, which bounds its size. */
+    private static final int MAX_ENTRIES = 60;
 
-    private static final long PATIENCE_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 5;
 
     /**
-     * The {@code ndots} setting of a pod's resolver. For a name with fewer dots, the search path is tried first.
+     * The {@code ndots} setting of a pod's resolver. For a name with fewer dots, the search path is
+     * tried first.
      */
     private static final int NDOTS = 5;
 
     /**
-     * Resolves a name as a pod in the namespace {@code default} would. An IP address is resolved to its PTR record.
+     * Resolves a name as a pod in the namespace {@code default} would. An IP address is resolved to
+     * its PTR record.
      */
     Map<String, @Nullable Object> resolve(String name, String type) {
-        var served = served();
-        var resolution = await(served.server().explain(tried(name, type, served.domain())));
+        var running = running();
+        var resolution =
+                await(running.server().explain(searchQuestions(name, type, running.domain())));
         var records = resolution.sections().answers();
         var endpoints = resolution.endpoints();
         var fields = new LinkedHashMap<String, @Nullable Object>();
@@ -61,9 +63,10 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         fields.put("origin", resolution.origin().toString());
         fields.put("rule", resolution.rule());
         fields.put(
-                "records", records.stream().limit(SHOWN_MAX).map(DnsDiagnostics::record).toList());
-        fields.put("endpoints", endpoints.stream().limit(SHOWN_MAX).map(this::endpoint).toList());
-        fields.put("more", Math.max(0, Math.max(records.size(), endpoints.size()) - SHOWN_MAX));
+                "records",
+                records.stream().limit(MAX_ENTRIES).map(DnsDiagnostics::record).toList());
+        fields.put("endpoints", endpoints.stream().limit(MAX_ENTRIES).map(this::endpoint).toList());
+        fields.put("more", Math.max(0, Math.max(records.size(), endpoints.size()) - MAX_ENTRIES));
         fields.put("notes", notes(resolution));
         return fields;
     }
@@ -71,37 +74,35 @@ record DnsDiagnostics(StatusRegistry board, View view) {
     /**
      * Copies the fields of a {@link #resolve} result from another node's reply, in sanitized form.
      */
-    static Map<String, @Nullable Object> of(UntrustedReply told) {
-        if (!told.text("problem").isEmpty()) {
-            return Map.of("problem", "reports: " + told.text("problem"));
+    static Map<String, @Nullable Object> of(UntrustedReply reply) {
+        if (!reply.text("problem").isEmpty()) {
+            return Map.of("problem", "reports: " + reply.text("problem"));
         }
         var fields =
                 new LinkedHashMap<String, @Nullable Object>(
-                        told.textsOf("name", "type", "rcode", "origin", "rule"));
+                        reply.textsOf("name", "type", "rcode", "origin", "rule"));
         fields.put(
                 "records",
-                told.objects("records").stream()
+                reply.objects("records").stream()
                         .map(each -> {
-                            var said = each.textsOf("name", "type", "value");
-                            said.put("ttl", each.number("ttl"));
-                            return said;
+                            var entry = each.textsOf("name", "type", "value");
+                            entry.put("ttl", each.number("ttl"));
+                            return entry;
                         })
                         .toList());
         fields.put(
                 "endpoints",
-                told.objects("endpoints").stream()
+                reply.objects("endpoints").stream()
                         .map(each -> each.textsOf("pod", "node", "address", "verdict", "why"))
                         .toList());
-        fields.put("more", told.number("more"));
-        fields.put("notes", told.texts("notes"));
+        fields.put("more", reply.number("more"));
+        fields.put("notes", reply.texts("notes"));
         return fields;
     }
 
-    /**
-     * Returns the entries of the query log, starting at the given sequence number.
-     */
+    /** Returns the entries of the query log, starting at the given sequence number. */
     Map<String, @Nullable Object> queries(long from) {
-        var entries = await(served().server().log(from));
+        var entries = await(running().server().log(from));
         return Map.of("queries", entries.stream().map(DnsDiagnostics::query).toList());
     }
 
@@ -118,27 +119,27 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         return fields;
     }
 
-    static List<Question> tried(String text, String type, DomainName domain) {
+    static List<Question> searchQuestions(String text, String type, DomainName domain) {
         try {
             var address = Explainer.address(text);
             if (address != null) {
                 return List.of(new Question(DomainName.reverse(address), DnsType.PTR));
             }
             var name = DomainName.parse(text);
-            boolean whole =
+            boolean absolute =
                     text.endsWith(".")
                             || name.labels().size() > NDOTS
                             || name.isIn(domain)
                             || name.isIn(ZoneSettings.GLOBAL);
             var searched =
-                    whole
+                    absolute
                             ? Stream.<List<String>>of()
                             : Stream.of(
                                     List.of("default", "svc"), List.of("svc"), List.<String>of());
             int number = DnsType.parse(type);
             return Stream.concat(
                             searched.map(path ->
-                                            domain.below(
+                                            domain.prepend(
                                                     Stream.concat(
                                                                     name.labels().stream(),
                                                                     path.stream())
@@ -147,8 +148,8 @@ record DnsDiagnostics(StatusRegistry board, View view) {
                             Stream.of(name))
                     .map(each -> new Question(each, number))
                     .toList();
-        } catch (IllegalArgumentException wrong) {
-            throw new DiagnosticsService.Problem(400, String.valueOf(wrong.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            throw new DiagnosticsService.QueryException(400, String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -172,19 +173,20 @@ record DnsDiagnostics(StatusRegistry board, View view) {
                 "verdict",
                 listed.verdict() == EndpointSelector.Verdict.CHOSEN
                         ? "included"
-                        : listed.isNamed() ? "fallback" : "excluded");
-        fields.put("why", why(listed));
+                        : listed.isPublished() ? "fallback" : "excluded");
+        fields.put("why", reason(listed));
         return fields;
     }
 
-    private static String why(DnsEndpoint listed) {
+    private static String reason(DnsEndpoint listed) {
         if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
-            return ServiceDiagnostics.against(listed.verdict(), listed.candidate());
+            return ServiceDiagnostics.exclusionReason(listed.verdict(), listed.candidate());
         }
         var ready =
                 listed.candidate().claim() == null
                         ? "ready"
-                        : "ready according to its node, but not yet according to the" + " Kubernetes API";
+                        : "ready according to its node, but not yet according to the"
+                                + " Kubernetes API";
         return listed.nearness() == ServiceSpec.Nearness.ALL
                 ? ready
                 : ready + "; in the same " + listed.nearness();
@@ -196,35 +198,36 @@ record DnsDiagnostics(StatusRegistry board, View view) {
                 .upstreams()
                 .forEach((upstream, state) ->
                         notes.add("upstream %s: %s".formatted(NameServers.text(upstream), state)));
-        if (resolution.origin() != Origin.ZONE && resolution.upstreams().isEmpty()) {
+        if (resolution.origin() != ResponseOrigin.ZONE && resolution.upstreams().isEmpty()) {
             notes.add("no upstream DNS server is configured: check selvedge.node.dns.resolv-conf");
         }
-        Stream.of(board.faults(), board.notes())
-                .map(said -> said.standing().get(DnsController.PART))
+        Stream.of(statusRegistry.faults(), statusRegistry.warnings())
+                .map(entry -> entry.active().get(DnsController.COMPONENT))
                 .filter(Objects::nonNull)
                 .forEach(notes::add);
         return notes;
     }
 
-    private DnsServerState.Served served() {
-        return switch (board.naming()) {
-            case DnsServerState.Served served -> served;
+    private DnsServerState.Running running() {
+        return switch (statusRegistry.dnsState()) {
+            case DnsServerState.Running running -> running;
             case DnsServerState.Starting _ ->
-                    throw new DiagnosticsService.Problem(
+                    throw new DiagnosticsService.QueryException(
                             503, "the node's DNS server has not started yet: try again shortly");
             case DnsServerState.Off _ ->
-                    throw new DiagnosticsService.Problem(
+                    throw new DiagnosticsService.QueryException(
                             404,
-                            "the node has no DNS server: selvedge.node.dns is" + " disabled, or another CNI plugin manages its pods");
+                            "the node has no DNS server: selvedge.node.dns is"
+                                    + " disabled, or another CNI plugin manages its pods");
         };
     }
 
     private static <T> T await(CompletableFuture<T> answer) {
         try {
-            return answer.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
-        } catch (CompletionException silent) {
-            throw new DiagnosticsService.Problem(
-                    503, "the node's DNS server did not respond: " + silent.getCause());
+            return answer.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        } catch (CompletionException failed) {
+            throw new DiagnosticsService.QueryException(
+                    503, "the node's DNS server did not respond: " + failed.getCause());
         }
     }
 }

@@ -24,88 +24,90 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the event history of a failed tunnel, as recorded by both ends, to one file. The local events are written first, and the peer's events are added as soon as the peer can be queried. Thread-safe.
+ * Writes the event history of a failed tunnel, as recorded by both ends, to one file. The local
+ * events are written first, and the peer's events are added as soon as the peer can be queried.
+ * Thread-safe.
+ *
  * @see FlightRecorder
  */
 public final class FlightRecordWriter {
-    /**
-     * The subdirectory of the node's data directory that contains the flight records.
-     */
-    public static final String FOLDER = "flights";
+    /** The subdirectory of the node's data directory that contains the flight records. */
+    public static final String DIRECTORY = "flights";
 
     static final int FILES_MAX = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(FlightRecordWriter.class);
 
+    /** The maximum number of attempts to query the peer, one per {@link #interval}. */
+    private static final int MAX_ATTEMPTS = 360;
+
     /**
-     * The maximum number of attempts to query the peer, one per {@link #pause}.
+     * The number of intervals after a flight record during which further failures of the same
+     * tunnel are ignored.
      */
-    private static final int ASKED = 360;
+    private static final int COOLDOWN_INTERVALS = 30;
 
-/**
-     * The number of intervals after a flight record during which further failures of the same tunnel are ignored.
-     */
-    private static final int RESTS = 30;
-
-    private static final int AT_ONCE = 16;
+    private static final int MAX_CONCURRENT = 16;
     private static final int LINES_MAX = 200;
-    private static final DateTimeFormatter NAMED =
+    private static final DateTimeFormatter FILE_TIME_FORMAT =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss").withZone(ZoneOffset.UTC);
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
 
     private final String self;
-    private final Path folder;
+    private final Path directory;
     private final FlightRecorder recorder;
-    private final Function<String, CompletionStage<String>> ask;
-    private final Duration pause;
-    private final Set<String> busy = ConcurrentHashMap.newKeySet();
+    private final Function<String, CompletionStage<String>> queryPeer;
+    private final Duration interval;
+    private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
 
-    private record Line(Instant at, String node, String says) {}
+    private record Line(Instant at, String node, String message) {}
 
     /**
      * Creates a writer that stores its files under the given data directory.
-     * @param ask sends {@link #QUESTION} to the peer with the given name and returns the response
-     * @param pause the delay after a failure, which allows time to diagnose its cause, and the delay between two queries
+     *
+     * @param queryPeer sends {@link #QUESTION} to the peer with the given name and returns the
+     *     response
+     * @param interval the delay after a failure, which allows time to diagnose its cause, and the
+     *     delay between two queries
      */
     public FlightRecordWriter(
             String self,
             Path dataDir,
             FlightRecorder recorder,
-            Function<String, CompletionStage<String>> ask,
-            Duration pause) {
+            Function<String, CompletionStage<String>> queryPeer,
+            Duration interval) {
         this.self = self;
-        this.folder = dataDir.resolve(FOLDER);
+        this.directory = dataDir.resolve(DIRECTORY);
         this.recorder = recorder;
-        this.ask = ask;
-        this.pause = pause;
+        this.queryPeer = queryPeer;
+        this.interval = interval;
     }
 
     /**
-     * Formats the response to {@link #QUESTION}. Events have ages instead of timestamps, so the clocks of the two nodes need not agree.
+     * Formats the response to {@link #QUESTION}. Events have ages instead of timestamps, so the
+     * clocks of the two nodes need not agree.
      */
-    static String answer(List<FlightRecorder.Note> notes) {
+    static String answer(List<FlightRecorder.Event> notes) {
         return notes.stream()
-                .map(note -> note.age() + " " + note.says().replace('\n', ' '))
+                .map(note -> note.age() + " " + note.message().replace('\n', ' '))
                 .collect(Collectors.joining("\n"));
     }
 
-    /**
-     * Starts writing a flight record for the failed tunnel to a peer. Does not block.
-     */
+    /** Starts writing a flight record for the failed tunnel to a peer. Does not block. */
     public void failed(String peer) {
         var at = Instant.now();
-        if (busy.size() < AT_ONCE && busy.add(peer)) {
+        if (inProgress.size() < MAX_CONCURRENT && inProgress.add(peer)) {
             Thread.ofVirtual()
                     .name("flight")
                     .start(() -> {
                         try {
-                            Thread.sleep(pause);
+                            Thread.sleep(interval);
                             // The tunnel may only have gone down because the peer received a new
                             // plan first.
                             if (recorder.hasFailed(peer)) {
                                 gather(peer, at);
-                                Thread.sleep(pause.multipliedBy(RESTS));
+                                Thread.sleep(interval.multipliedBy(COOLDOWN_INTERVALS));
                             }
                         } catch (IOException | InterruptedException failed) {
                             LOG.warn(
@@ -113,26 +115,30 @@ public final class FlightRecordWriter {
                                     peer,
                                     failed.toString());
                         } finally {
-                            busy.remove(peer);
+                            inProgress.remove(peer);
                         }
                     });
         }
     }
 
     private void gather(String peer, Instant at) throws IOException, InterruptedException {
-        var file = folder.resolve("%s-%s.txt".formatted(NAMED.format(at), peer));
+        var file = directory.resolve("%s-%s.txt".formatted(FILE_TIME_FORMAT.format(at), peer));
         write(file, peer, at, List.of());
         LOG.info("the tunnel to {} failed; the events of its last minutes are in {}", peer, file);
-        for (int i = 0; i < ASKED && recorder.hasFailed(peer); i++) {
-            var theirs =
+        for (int i = 0; i < MAX_ATTEMPTS && recorder.hasFailed(peer); i++) {
+            var peerLines =
                     lines(
                             peer,
-                            ask.apply(peer).exceptionally(_ -> "").toCompletableFuture().join());
-            if (!theirs.isEmpty()) {
-                write(file, peer, at, theirs);
+                            queryPeer
+                                    .apply(peer)
+                                    .exceptionally(_ -> "")
+                                    .toCompletableFuture()
+                                    .join());
+            if (!peerLines.isEmpty()) {
+                write(file, peer, at, peerLines);
                 return;
             }
-            Thread.sleep(pause);
+            Thread.sleep(interval);
         }
     }
 
@@ -146,27 +152,31 @@ public final class FlightRecordWriter {
                 .toList();
     }
 
-    private synchronized void write(Path file, String peer, Instant at, List<Line> theirs)
+    private synchronized void write(Path file, String peer, Instant at, List<Line> peerLines)
             throws IOException {
-        var head =
-                ("The tunnel between %s and %s failed at %s. Times are in UTC," + " according to the clock of %1$s.%s%n%n")
+        var header =
+                ("The tunnel between %s and %s failed at %s. Times are in UTC,"
+                                + " according to the clock of %1$s.%s%n%n")
                         .formatted(
                                 self,
                                 peer,
                                 at.truncatedTo(ChronoUnit.SECONDS),
-                                theirs.isEmpty()
-                                        ? (" The events of %s are missing because it could not" + " be queried yet.").formatted(peer)
+                                peerLines.isEmpty()
+                                        ? (" The events of %s are missing because it could not"
+                                                        + " be queried yet.")
+                                                .formatted(peer)
                                         : "");
         var column = "%s  %-" + Math.max(self.length(), peer.length()) + "s  %s%n";
         var text =
-                Stream.concat(lines(self, answer(recorder.of(peer))).stream(), theirs.stream())
+                Stream.concat(lines(self, answer(recorder.of(peer))).stream(), peerLines.stream())
                         .sorted(Comparator.comparing(Line::at))
                         .map(line ->
-                                column.formatted(TIME.format(line.at()), line.node(), line.says()))
-                        .collect(Collectors.joining("", head, ""));
-        Files.createDirectories(folder);
+                                column.formatted(
+                                        TIME_FORMAT.format(line.at()), line.node(), line.message()))
+                        .collect(Collectors.joining("", header, ""));
+        Files.createDirectories(directory);
         AtomicFile.write(file, text);
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (var old :
                     files.filter(each -> !each.equals(file))
                             .sorted(Comparator.reverseOrder())

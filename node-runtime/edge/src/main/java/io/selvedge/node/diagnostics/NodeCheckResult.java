@@ -6,7 +6,7 @@ import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.Decided;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Step;
@@ -19,127 +19,142 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one node's health checks, as shown by {@code selvedge doctor}.
- * @param current whether the node has the same records for itself as the querying node, and has applied them to its host
- * @param carrying the number of healthy tunnels
- * @param dropped the number of packets that the node's firewall has dropped since the host started, or null if not reported
- * @param silent the names of the peers whose tunnels are not healthy, truncated to fit in a response
- * @param wrong the errors, one message each
- * @param weak the warnings about things that work but not as planned, one message each
+ *
+ * @param current whether the node has the same records for itself as the querying node, and has
+ *     applied them to its host
+ * @param healthyTunnels the number of healthy tunnels
+ * @param dropped the number of packets that the node's firewall has dropped since the host started,
+ *     or null if not reported
+ * @param unresponsive the names of the peers whose tunnels are not healthy, truncated to fit in a
+ *     response
+ * @param errors the errors, one message each
+ * @param warnings the warnings about things that work but not as planned, one message each
  * @param problem the reason why the node could not be checked, or null if it was checked
  */
 record NodeCheckResult(
         String node,
         boolean current,
         String health,
-        int carrying,
+        int healthyTunnels,
         int tunnels,
         @Nullable Long dropped,
-        List<String> silent,
-        List<String> wrong,
-        List<String> weak,
+        List<String> unresponsive,
+        List<String> errors,
+        List<String> warnings,
         @Nullable String problem) {
     /**
-     * The maximum number of errors and of warnings in a result. Further messages are usually similar, and the response size is limited.
+     * The maximum number of errors and of warnings in a result. Further messages are usually
+     * similar, and the response size is limited.
      */
-    private static final int SENTENCES_MAX = 30;
+    private static final int MAX_MESSAGES = 30;
 
     /**
-     * The maximum total length of the listed peer names, in characters. This is enough for more than a thousand typical names.
+     * The maximum total length of the listed peer names, in characters. This is enough for more
+     * than a thousand typical names.
      */
-    private static final int SILENT_MAX = 20_000;
+    private static final int MAX_NAME_CHARS = 20_000;
 
     NodeCheckResult {
-        silent = List.copyOf(silent);
-        wrong = wrong.stream().limit(SENTENCES_MAX).toList();
-        weak = weak.stream().limit(SENTENCES_MAX).toList();
+        unresponsive = List.copyOf(unresponsive);
+        errors = errors.stream().limit(MAX_MESSAGES).toList();
+        warnings = warnings.stream().limit(MAX_MESSAGES).toList();
     }
 
-    static NodeCheckResult silent(String node, String why) {
+    static NodeCheckResult unresponsive(String node, String reason) {
         return new NodeCheckResult(
-                node, false, "unknown", 0, 0, null, List.of(), List.of(), List.of(), why);
+                node, false, "unknown", 0, 0, null, List.of(), List.of(), List.of(), reason);
     }
 
     /**
      * Runs the checks on the local node.
+     *
      * @param revision the digest of this node's records in the querying node's view
      */
-    static NodeCheckResult own(
-            String name, StatusRegistry board, Decided decided, String revision) {
-        var wrong = new ArrayList<String>();
-        var weak = new ArrayList<String>();
-        board.faults().standing().forEach((part, says) -> wrong.add(part + ": " + says));
-        board.notes().standing().forEach((part, says) -> weak.add(part + ": " + says));
-        var health = board.tunnels().health();
+    static NodeCheckResult local(
+            String name, StatusRegistry statusRegistry, ViewAndPlan state, String revision) {
+        var errors = new ArrayList<String>();
+        var warnings = new ArrayList<String>();
+        statusRegistry
+                .faults()
+                .active()
+                .forEach((part, message) -> errors.add(part + ": " + message));
+        statusRegistry
+                .warnings()
+                .active()
+                .forEach((part, message) -> warnings.add(part + ": " + message));
+        var health = statusRegistry.tunnels().health();
         health.forEach((peer, known) -> {
             var fault = known.fault();
-            if (known.health() != Health.CARRIES) {
-                wrong.add("tunnel to %s: %s".formatted(peer, says(known)));
-            } else if (fault != null && fault.step() == Step.DETOUR) {
-                weak.add("traffic to %s falls back to the relay: %s".formatted(peer, fault.words()));
+            if (known.health() != Health.HEALTHY) {
+                errors.add("tunnel to %s: %s".formatted(peer, describe(known)));
+            } else if (fault != null && fault.step() == Step.RELAYED) {
+                warnings.add(
+                        "traffic to %s falls back to the relay: %s"
+                                .formatted(peer, fault.message()));
             }
         });
         // This includes peers that have not been probed yet.
-        var peers = decided.plan().peers().values();
-        var silent =
+        var peers = state.plan().peers().values();
+        var unresponsive =
                 peers.stream()
                         .map(PeerPlan::name)
-                        .filter(peer -> !carries(health.get(peer)))
+                        .filter(peer -> !isHealthy(health.get(peer)))
                         .toList();
-        var machine = board.machine();
+        var host = statusRegistry.host();
         boolean current =
-                machine.clean()
-                        && decided.plan().equals(machine.plan())
-                        && GrantDigest.of(decided.view(), decided.plan().self()).equals(revision);
+                host.fullyApplied()
+                        && state.plan().equals(host.plan())
+                        && GrantDigest.of(state.view(), state.plan().self()).equals(revision);
         return new NodeCheckResult(
                 name,
                 current,
-                lower(board.health()),
-                peers.size() - silent.size(),
+                lower(statusRegistry.health()),
+                peers.size() - unresponsive.size(),
                 peers.size(),
-                board.dropped(),
-                fitting(silent),
-                wrong,
-                weak,
+                statusRegistry.dropped(),
+                truncate(unresponsive),
+                errors,
+                warnings,
                 null);
     }
 
-    private static boolean carries(@Nullable PeerHealth known) {
-        return known != null && known.health() == Health.CARRIES;
+    private static boolean isHealthy(@Nullable PeerHealth known) {
+        return known != null && known.health() == Health.HEALTHY;
     }
 
-    private static List<String> fitting(List<String> names) {
-        int letters = 0;
+    private static List<String> truncate(List<String> names) {
+        int chars = 0;
         int fit = 0;
-        while (fit < names.size() && letters + names.get(fit).length() <= SILENT_MAX) {
-            letters += names.get(fit).length();
+        while (fit < names.size() && chars + names.get(fit).length() <= MAX_NAME_CHARS) {
+            chars += names.get(fit).length();
             fit++;
         }
         return names.subList(0, fit);
     }
 
-    private static String says(PeerHealth known) {
+    private static String describe(PeerHealth known) {
         var fault = known.fault();
         return fault == null
                 ? lower(known.health())
-                        + (known.health() == Health.DEAD ? "; the cause is still being diagnosed" : "")
+                        + (known.health() == Health.DOWN
+                                ? "; the cause is still being diagnosed"
+                                : "")
                 : "%s at the %s step: %s"
-                        .formatted(lower(known.health()), lower(fault.step()), fault.words());
+                        .formatted(lower(known.health()), lower(fault.step()), fault.message());
     }
 
-    /**
-     * Parses the check result that another node reported.
-     */
-    static NodeCheckResult of(String node, UntrustedReply told) {
+    /** Parses the check result that another node reported. */
+    static NodeCheckResult of(String node, UntrustedReply reply) {
         return new NodeCheckResult(
                 node,
-                told.flag("current"),
-                told.text("health"),
-                told.number("healthy"),
-                told.number("tunnels"),
-                told.count("dropped"),
-                told.texts("unresponsive"),
-                told.texts("errors"),
-                told.texts("warnings"),
+                reply.flag("current"),
+                reply.text("health"),
+                reply.number("healthy"),
+                reply.number("tunnels"),
+                reply.count("dropped"),
+                reply.texts("unresponsive"),
+                reply.texts("errors"),
+                reply.texts("warnings"),
                 null);
     }
 
@@ -148,12 +163,12 @@ record NodeCheckResult(
         fields.put("node", node);
         fields.put("current", current);
         fields.put("health", health);
-        fields.put("healthy", carrying);
+        fields.put("healthy", healthyTunnels);
         fields.put("tunnels", tunnels);
         fields.put("dropped", dropped);
-        fields.put("unresponsive", silent);
-        fields.put("errors", wrong);
-        fields.put("warnings", weak);
+        fields.put("unresponsive", unresponsive);
+        fields.put("errors", errors);
+        fields.put("warnings", warnings);
         fields.put("problem", problem);
         return fields;
     }

@@ -5,45 +5,52 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.explain.Explainer;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
-import io.selvedge.node.status.StatusRegistry.Decided;
+import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * Finds the node that a user refers to by name, fabric address or pod address.
- * @param absent returns the reason why a name that the authority knows is not currently a node, or empty for unknown names
+ *
+ * @param absenceReason returns the reason why a name that the authority knows is not currently a
+ *     node, or empty for unknown names
  */
-record NodeNameResolver(Function<String, Optional<String>> absent) {
+record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
     private static final int NOT_FOUND = 404;
 
     /**
      * Returns the node that the text refers to.
-     * @throws Problem if there is no such node; the message explains what happened to the node, or suggests similar names
+     *
+     * @throws QueryException if there is no such node; the message explains what happened to the
+     *     node, or suggests similar names
      */
-    Subject node(Decided decided, String text) {
-        var node = Explainer.find(decided.view(), text);
+    Subject node(ViewAndPlan state, String text) {
+        var node = Explainer.find(state.view(), text);
         if (node != null) {
             return node;
         }
         var names =
-                decided.view().grants().values().stream()
+                state.view().grants().values().stream()
                         .map(grant -> grant.payload().name())
                         .toList();
-        var near = DidYouMean.near(text, names);
-        var hint = near.isEmpty() ? "" : "; " + DidYouMean.question(near);
-        throw new Problem(
+        var similar = DidYouMean.suggestions(text, names);
+        var hint = similar.isEmpty() ? "" : "; " + DidYouMean.question(similar);
+        throw new QueryException(
                 NOT_FOUND,
-                DiagnosticsService.isCloud(decided, decided.plan().self())
-                        ? absent.apply(text)
+                DiagnosticsService.isCloud(state, state.plan().self())
+                        ? absenceReason
+                                .apply(text)
                                 .orElse(
                                         "node '%s' not found%s"
                                                 .formatted(
                                                         text,
-                                                        near.isEmpty()
+                                                        similar.isEmpty()
                                                                 ? ": run 'selvedge nodes' to list the nodes"
                                                                 : hint))
-                        : ("node '%s' not found: it does not exist, or it shares no" + " Community with this node; run the command on a cloud" + " node, which knows all nodes%s")
+                        : ("node '%s' not found: it does not exist, or it shares no"
+                                        + " Community with this node; run the command on a cloud"
+                                        + " node, which knows all nodes%s")
                                 .formatted(text, hint));
     }
 }

@@ -5,22 +5,22 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.kebab;
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.driver.ipsec.Esp;
-import io.selvedge.driver.nft.Drops;
+import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.model.Subject;
-import io.selvedge.node.metrics.CertificateAges;
+import io.selvedge.node.metrics.CertificateDates;
 import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.Connectors;
+import io.selvedge.plan.ConnectorSelection;
 import io.selvedge.plan.PeerPlan;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,36 +37,35 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds a node's status as a JSON document in the format of {@code status.schema.json}.
- */
+/** Builds a node's status as a JSON document in the format of {@code status.schema.json}. */
 public final class NodeStatus {
     /**
-     * The approximate start time of the process, accurate to a second. Reading the JVM's exact start time would load about a hundred classes.
+     * The approximate start time of the process, accurate to a second. Reading the JVM's exact
+     * start time would load about a hundred classes.
      */
     private static final long STARTED = System.nanoTime();
 
     private final String name;
-    private final StatusRegistry board;
+    private final StatusRegistry statusRegistry;
     private final OperationLedger ledger;
-    private final Supplier<Duration> fabricUptime;
+    private final Supplier<Duration> agentUptime;
     private final Supplier<@Nullable AkkaClusterManager> cluster;
-    private final Supplier<Esp> esp;
-    private final Drops drops;
+    private final Supplier<EspBackend> esp;
+    private final DropCounters drops;
 
     public NodeStatus(
             String name,
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             OperationLedger ledger,
-            Supplier<Duration> fabricUptime,
+            Supplier<Duration> agentUptime,
             Supplier<@Nullable AkkaClusterManager> cluster,
-            Supplier<Esp> esp,
-            Drops drops) {
+            Supplier<EspBackend> esp,
+            DropCounters drops) {
         this.esp = esp;
         this.name = name;
-        this.board = board;
+        this.statusRegistry = statusRegistry;
         this.ledger = ledger;
-        this.fabricUptime = fabricUptime;
+        this.agentUptime = agentUptime;
         this.cluster = cluster;
         this.drops = drops;
     }
@@ -75,33 +74,37 @@ public final class NodeStatus {
         return DiagnosticsService.json(document());
     }
 
-    /**
-     * Returns the Prometheus metrics for the same status data.
-     */
-    public NodeMetrics metrics(ProbeCounts probes, Path enrolment) {
+    /** Returns the Prometheus metrics for the same status data. */
+    public NodeMetrics metrics(ProbeCounts probes, Path enrollment) {
         return new NodeMetrics(
-                board, ledger, probes, drops, new CertificateAges(enrolment), this::uptimes);
+                statusRegistry,
+                ledger,
+                probes,
+                drops,
+                new CertificateDates(enrollment),
+                this::uptimes);
     }
 
     /**
-     * Returns the uptimes of the JVM, the node agent and the Akka cluster member. The uptime is zero for a part that is not running.
+     * Returns the uptimes of the JVM, the node agent and the Akka cluster member. The uptime is
+     * zero for a part that is not running.
      */
     SortedMap<String, Duration> uptimes() {
-        var plane = cluster.get();
+        var clusterManager = cluster.get();
         return new TreeMap<>(
                 Map.of(
                         "jvm",
                         Duration.ofNanos(System.nanoTime() - STARTED),
                         "fabric",
-                        fabricUptime.get(),
+                        agentUptime.get(),
                         "cluster",
-                        plane == null ? Duration.ZERO : plane.uptime()));
+                        clusterManager == null ? Duration.ZERO : clusterManager.uptime()));
     }
 
     private Map<String, @Nullable Object> document() {
-        var fabric = board.fabric();
+        var fabric = statusRegistry.replication();
         var grant = fabric.grant();
-        var plane = cluster.get();
+        var clusterManager = cluster.get();
         var document = new LinkedHashMap<String, @Nullable Object>();
         document.put("node", name);
         document.put(
@@ -114,54 +117,56 @@ public final class NodeStatus {
         var uptimes = new LinkedHashMap<String, Double>();
         uptimes().forEach((part, uptime) -> uptimes.put(part, seconds(uptime)));
         document.put("uptimeSeconds", uptimes);
-        document.put("members", plane == null ? List.of() : members(plane));
+        document.put("members", clusterManager == null ? List.of() : members(clusterManager));
         var digests = new LinkedHashMap<String, String>();
         fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest));
         document.put("digests", digests);
-        document.put("tunnels", board.paths().peers().values().stream().map(this::tunnel).toList());
+        document.put(
+                "tunnels",
+                statusRegistry.paths().peers().values().stream().map(this::tunnel).toList());
         document.put("connectors", connectors());
         document.put("esp", esp.get().toString());
-        document.put("uplinks", board.uplinks().stream().map(NodeStatus::uplink).toList());
+        document.put("uplinks", statusRegistry.uplinks().stream().map(NodeStatus::uplink).toList());
         document.put("operations", operations());
         var refusals = new LinkedHashMap<String, Long>();
-        fabric.refusals().forEach((cause, count) -> refusals.put(kebab(cause), count));
+        fabric.rejections().forEach((cause, count) -> refusals.put(kebab(cause), count));
         document.put("rejections", refusals);
         document.put("drops", drops());
         document.put("outbox", outbox());
-        document.put("faults", board.faults().standing());
+        document.put("faults", statusRegistry.faults().active());
         document.put("inSync", fabric.inSync());
-        document.put("health", lower(board.health()));
+        document.put("health", lower(statusRegistry.health()));
         return document;
     }
 
     /**
-     * Returns the preferred and the active connectors of this node, or null if the node has no choice of connectors.
+     * Returns the preferred and the active connectors of this node, or null if the node has no
+     * choice of connectors.
      */
     private @Nullable Map<String, List<String>> connectors() {
-        var decided = board.decided();
-        var settings = decided == null ? null : decided.view().settings();
-        if (decided == null
+        var state = statusRegistry.viewAndPlan();
+        var settings = state == null ? null : state.view().settings();
+        if (state == null
                 || settings == null
                 || !settings.payload().hasStandby()
-                || settings.payload().connectors().containsKey(decided.plan().self())) {
+                || settings.payload().connectors().containsKey(state.plan().self())) {
             return null;
         }
-        var self = decided.plan().self();
+        var self = state.plan().self();
         Function<List<Subject>, List<String>> names =
                 nodes ->
                         nodes.stream()
-                                .flatMap(
-                                        node -> Stream.ofNullable(decided.plan().peers().get(node)))
+                                .flatMap(node -> Stream.ofNullable(state.plan().peers().get(node)))
                                 .map(PeerPlan::name)
                                 .toList();
         return new TreeMap<>(
                 Map.of(
                         "preferred",
                         names.apply(
-                                Connectors.preferred(
+                                ConnectorSelection.preferred(
                                         self, settings.payload().connectors().keySet())),
                         "active",
-                        names.apply(decided.view().connectorsOf(self))));
+                        names.apply(state.view().connectorsOf(self))));
     }
 
     private static Map<String, @Nullable Object> uplink(UplinkState state) {
@@ -177,8 +182,8 @@ public final class NodeStatus {
         return uplink;
     }
 
-    private static List<Map<String, Object>> members(AkkaClusterManager plane) {
-        return plane.members().stream()
+    private static List<Map<String, Object>> members(AkkaClusterManager clusterManager) {
+        return clusterManager.members().stream()
                 .<Map<String, Object>>map(member ->
                         Map.of(
                                 "address", member.address(),
@@ -192,25 +197,27 @@ public final class NodeStatus {
         tunnel.put("health", lower(known == null ? Health.UNKNOWN : known.health()));
         tunnel.put(
                 "lastProbeSuccessSecondsAgo",
-                known == null || known.provenAt() == HealthProbeHistory.Proof.NEVER
+                known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER
                         ? null
-                        : (SteadyClock.nowMillis() - known.provenAt()) / 1000.0);
+                        : (MonotonicClock.nowMillis() - known.lastReplyAt()) / 1000.0);
         var fault = known == null ? null : known.fault();
         tunnel.put(
                 "fault",
-                fault == null ? null : Map.of("step", lower(fault.step()), "message", fault.words()));
+                fault == null
+                        ? null
+                        : Map.of("step", lower(fault.step()), "message", fault.message()));
     }
 
     private Map<String, @Nullable Object> tunnel(PeerPath path) {
-        long age = SteadyClock.nowMillis() - path.sinceMillis();
+        long age = MonotonicClock.nowMillis() - path.sinceMillis();
         var tunnel = new LinkedHashMap<String, @Nullable Object>();
         tunnel.put("peer", path.peer());
         tunnel.put("state", lower(path.state()));
-        tunnel.put("path", lower(path.way()));
-        tunnel.put("relay", path.course().relay());
-        tunnel.put("standby", path.course().standby());
-        tunnel.put("transport", path.course().tcp() ? "tcp" : "udp");
-        health(tunnel, board.tunnels().health().get(path.peer()));
+        tunnel.put("path", lower(path.type()));
+        tunnel.put("relay", path.details().relay());
+        tunnel.put("standby", path.details().standby());
+        tunnel.put("transport", path.details().tcp() ? "tcp" : "udp");
+        health(tunnel, statusRegistry.tunnels().health().get(path.peer()));
         tunnel.put("ikeIds", path.ikeIds());
         tunnel.put("childIds", path.childIds());
         tunnel.put("since", Instant.now().minusMillis(age).toString());
@@ -232,7 +239,7 @@ public final class NodeStatus {
     }
 
     private @Nullable Map<String, Long> drops() {
-        if (!board.begun().toCompletableFuture().isDone()) {
+        if (!statusRegistry.started().toCompletableFuture().isDone()) {
             return null; // Frequent status requests would otherwise slow down the start.
         }
         try {
@@ -247,7 +254,7 @@ public final class NodeStatus {
     }
 
     private @Nullable Map<String, @Nullable Object> outbox() {
-        var reports = board.reports();
+        var reports = statusRegistry.reports();
         var status = reports.outbox();
         if (status == null) {
             return null;

@@ -8,14 +8,14 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ExplainContext;
 import io.selvedge.explain.Explainer;
-import io.selvedge.explain.Explanation.Reached;
+import io.selvedge.explain.Explanation.CheckResult;
 import io.selvedge.explain.IsolatedPair;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.Problem;
+import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.Decided;
-import io.selvedge.node.status.SteadyClock;
-import io.selvedge.plan.Connectors;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.plan.ConnectorSelection;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,155 +28,169 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Explains the path between two nodes by combining the reports of both nodes, the records and a live echo test. Thread-safe.
+ * Explains the path between two nodes by combining the reports of both nodes, the records and a
+ * live echo test. Thread-safe.
  */
 record PairDiagnostics(
-        StatusRegistry board, RemoteNodeClient others, Pings pings, NodeNameResolver meant) {
-    /**
-     * The short timeout for an echo request that will almost certainly be lost.
-     */
-    private static final Duration HOPELESS = Duration.ofMillis(100);
+        StatusRegistry statusRegistry,
+        RemoteNodeClient remoteNodes,
+        PingService pings,
+        NodeNameResolver nodeResolver) {
+    /** The short timeout for an echo request that will almost certainly be lost. */
+    private static final Duration SHORT_ECHO_TIMEOUT = Duration.ofMillis(100);
 
     /**
-     * Explains both directions of the path between two nodes, in the format of {@code explain.schema.json}.
+     * Explains both directions of the path between two nodes, in the format of {@code
+     * explain.schema.json}.
      */
     Map<String, @Nullable Object> explain(
-            Decided decided, String from, String to, QueryDeadline glance) {
-        var one = meant.node(decided, from);
-        var other = meant.node(decided, to);
+            ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+        var one = nodeResolver.node(state, from);
+        var other = nodeResolver.node(state, to);
         if (one.equals(other)) {
-            throw new Problem(
-                    400, "%s and %s are on the same node, so their traffic needs no tunnel".formatted(from, to));
+            throw new QueryException(
+                    400,
+                    "%s and %s are on the same node, so their traffic needs no tunnel"
+                            .formatted(from, to));
         }
-        var there = way(decided, one, other);
-        var back = way(decided, other, one);
-        var looked = pings.look(decided, one, other);
-        var told =
+        var forward = queryDirection(state, one, other);
+        var reverse = queryDirection(state, other, one);
+        var echoResult = pings.check(state, one, other);
+        var reported =
                 List.of(
-                        account(decided, one, other, there, glance),
-                        account(decided, other, one, back, glance));
-        var self = decided.plan().self();
+                        awaitExplanation(state, one, other, forward, deadline),
+                        awaitExplanation(state, other, one, reverse, deadline));
+        var self = state.plan().self();
         // Wait only briefly for the echo if there is no tunnel or if the node that would send it is
         // unresponsive.
-        if (told.stream().anyMatch(PathExplanation::lacksTunnel)
-                || (told.getFirst().problem() != null
+        if (reported.stream().anyMatch(PathExplanation::lacksTunnel)
+                || (reported.getFirst().problem() != null
                         && !other.equals(self)
-                        && glance.awaited().isEmpty())) {
-            looked.completeOnTimeout(
+                        && deadline.pending().isEmpty())) {
+            echoResult
+                    .completeOnTimeout(
                             Optional.empty(),
-                            Math.min(HOPELESS.toNanos(), glance.nanosLeft()),
+                            Math.min(SHORT_ECHO_TIMEOUT.toNanos(), deadline.nanosLeft()),
                             TimeUnit.NANOSECONDS)
                     .join();
         }
-        var apart =
-                isCloud(decided, self)
-                        ? IsolatedPair.of(decided.view(), one, other)
-                        : Optional.<Reached>empty();
-        var known = PathExplanation.knowing(told, apart);
-        var echo = glance.await("the echo reply", looked);
-        var ways =
-                echo.map(passes -> PathExplanation.now(known, passes))
+        var isolation =
+                isCloud(state, self)
+                        ? IsolatedPair.of(state.view(), one, other)
+                        : Optional.<CheckResult>empty();
+        var known = PathExplanation.withIsolation(reported, isolation);
+        var echo = deadline.await("the echo reply", echoResult);
+        var directions =
+                echo.map(passes -> PathExplanation.withEchoResult(known, passes))
                         .orElseGet(() -> known.stream().map(PathExplanation::unconfirmed).toList());
         if (echo.flatMap(passes -> passes).orElse(false)) {
-            ways =
+            directions =
                     List.of(
-                            toPod(decided, ways.getFirst(), one, to, glance),
-                            toPod(decided, ways.getLast(), other, from, glance));
+                            checkPod(state, directions.getFirst(), one, to, deadline),
+                            checkPod(state, directions.getLast(), other, from, deadline));
         }
         var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", name(decided, one));
-        body.put("to", name(decided, other));
+        body.put("from", name(state, one));
+        body.put("to", name(state, other));
         body.put("subjects", List.of(one.toString(), other.toString()));
-        body.put("broken", PathExplanation.broken(ways));
-        body.put("paths", ways.stream().map(PathExplanation::fields).toList());
-        body.put("pending", glance.awaited());
+        body.put("broken", PathExplanation.broken(directions));
+        body.put("paths", directions.stream().map(PathExplanation::fields).toList());
+        body.put("pending", deadline.pending());
         return body;
     }
 
     /**
-     * Waits for one node's explanation. If that node provides none, a cloud node derives the explanation from the records.
+     * Waits for one node's explanation. If that node provides none, a cloud node derives the
+     * explanation from the records.
      */
-    private static PathExplanation account(
-            Decided decided,
+    private static PathExplanation awaitExplanation(
+            ViewAndPlan state,
             Subject from,
             Subject to,
-            CompletionStage<PathExplanation> asked,
-            QueryDeadline glance) {
-        var name = name(decided, from);
-        var told =
-                glance.await(name, asked)
+            CompletionStage<PathExplanation> pending,
+            QueryDeadline deadline) {
+        var name = name(state, from);
+        var reported =
+                deadline.await(name, pending)
                         .orElseGet(() ->
                                 new PathExplanation(
                                         name,
-                                        name(decided, to),
+                                        name(state, to),
                                         List.of(),
                                         name + " has not responded yet"));
-        return told.problem() != null && isCloud(decided, decided.plan().self())
+        return reported.problem() != null && isCloud(state, state.plan().self())
                 ? new PathExplanation(
                         name,
-                        told.to(),
-                        Explainer.byRecords(decided.view(), from, to),
-                        told.problem())
-                : told;
+                        reported.to(),
+                        Explainer.checkRecords(state.view(), from, to),
+                        reported.problem())
+                : reported;
     }
 
     /**
-     * Also pings the destination pod if the user named one, because that pod may be unresponsive although its node's probe pod responds.
+     * Also pings the destination pod if the user named one, because that pod may be unresponsive
+     * although its node's probe pod responds.
      */
-    private PathExplanation toPod(
-            Decided decided,
-            PathExplanation way,
+    private PathExplanation checkPod(
+            ViewAndPlan state,
+            PathExplanation direction,
             Subject from,
             String named,
-            QueryDeadline glance) {
+            QueryDeadline deadline) {
         var pod = Explainer.address(named);
-        if (pod == null || decided.view().nodeAt(pod) != null) {
-            return way;
+        if (pod == null || state.view().nodeAt(pod) != null) {
+            return direction;
         }
-        return glance.await(named, pings.look(decided, from, pod))
-                .map(answers -> answers.orElse(true) ? way : way.without(pod))
-                .orElseGet(way::unconfirmed);
+        return deadline.await(named, pings.check(state, from, pod))
+                .map(answers ->
+                        answers.orElse(true) ? direction : direction.withUnresponsivePod(pod))
+                .orElseGet(direction::unconfirmed);
     }
 
-    private CompletionStage<PathExplanation> way(Decided decided, Subject from, Subject to) {
-        var self = decided.plan().self();
+    private CompletionStage<PathExplanation> queryDirection(
+            ViewAndPlan state, Subject from, Subject to) {
+        var self = state.plan().self();
         if (from.equals(self)) {
-            return CompletableFuture.completedStage(own(decided, to.toString()));
+            return CompletableFuture.completedStage(explainLocally(state, to.toString()));
         }
-        var begin = name(decided, from);
-        var end = name(decided, to);
-        var far = grant(decided, to);
+        var fromName = name(state, from);
+        var toName = name(state, to);
+        var destination = grant(state, to);
         // An edge node knows the other cloud nodes only as destinations behind its connector, so
         // query the path to the connector.
-        var asked =
-                grant(decided, from).isEdge()
-                                && !far.isEdge()
-                                && !far.isConnector()
-                                && isCloud(decided, self)
-                        ? Connectors.leadingTo(from, decided.view()).stream().findFirst().orElse(to)
+        var target =
+                grant(state, from).isEdge()
+                                && !destination.isEdge()
+                                && !destination.isConnector()
+                                && isCloud(state, self)
+                        ? ConnectorSelection.forReaching(from, state.view()).stream()
+                                .findFirst()
+                                .orElse(to)
                         : to;
-        Function<String, PathExplanation> silent =
-                why -> new PathExplanation(begin, end, List.of(), begin + " " + why);
-        return !to.equals(self) && !isCloud(decided, self)
+        Function<String, PathExplanation> noResponse =
+                reason -> new PathExplanation(fromName, toName, List.of(), fromName + " " + reason);
+        return !to.equals(self) && !isCloud(state, self)
                 ? CompletableFuture.completedStage(
-                        silent.apply("only accepts this query from cloud nodes: run the command" + " on a cloud node"))
-                : others.ask(
-                        decided,
+                        noResponse.apply(
+                                "only accepts this query from cloud nodes: run the command"
+                                        + " on a cloud node"))
+                : remoteNodes.query(
+                        state,
                         from,
-                        new PeerRequest.Path(asked.toString()),
-                        told -> PathExplanation.of(begin, end, told),
-                        silent);
+                        new PeerRequest.Path(target.toString()),
+                        reported -> PathExplanation.of(fromName, toName, reported),
+                        noResponse);
     }
 
-    PathExplanation own(Decided decided, String to) {
+    PathExplanation explainLocally(ViewAndPlan state, String to) {
         var now =
                 new ExplainContext(
-                        decided.view(),
-                        decided.plan(),
-                        board.paths().peers(),
-                        board.tunnels().health(),
-                        board.faults().standing(),
-                        SteadyClock.nowMillis());
+                        state.view(),
+                        state.plan(),
+                        statusRegistry.paths().peers(),
+                        statusRegistry.tunnels().health(),
+                        statusRegistry.faults().active(),
+                        MonotonicClock.nowMillis());
         return PathExplanation.of(Explainer.explain(now, to));
     }
 }

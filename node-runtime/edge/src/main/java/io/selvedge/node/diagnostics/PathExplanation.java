@@ -5,8 +5,8 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.Explanation;
+import io.selvedge.explain.Explanation.CheckResult;
 import io.selvedge.explain.Explanation.Link;
-import io.selvedge.explain.Explanation.Reached;
 import io.selvedge.explain.Explanation.State;
 import io.selvedge.model.IpAddress;
 import java.util.Comparator;
@@ -19,10 +19,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's explanation of its path to another node, with the state of each link that the traffic depends on.
+ * One node's explanation of its path to another node, with the state of each link that the traffic
+ * depends on.
+ *
  * @param problem the reason why that node provided no explanation, or null if it did
  */
-record PathExplanation(String from, String to, List<Reached> links, @Nullable String problem) {
+record PathExplanation(String from, String to, List<CheckResult> links, @Nullable String problem) {
     PathExplanation {
         links = List.copyOf(links);
     }
@@ -33,14 +35,15 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
 
     /**
      * Parses the explanation that another node reported.
+     *
      * @throws IllegalArgumentException if the reply is not a valid explanation
      */
-    static PathExplanation of(String from, String to, UntrustedReply told) {
+    static PathExplanation of(String from, String to, UntrustedReply reply) {
         var links =
-                told.objects("links").stream()
+                reply.objects("links").stream()
                         .limit(Link.values().length)
                         .map(link ->
-                                new Reached(
+                                new CheckResult(
                                         Link.valueOf(upper(link.text("link"))),
                                         State.valueOf(upper(link.text("state"))),
                                         link.text("message"),
@@ -51,69 +54,82 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
     }
 
     /**
-     * Replaces each broken grant link with the cloud node's explanation of why the two nodes are isolated. A node that has no records of its peer cannot determine the reason itself.
+     * Replaces each broken grant link with the cloud node's explanation of why the two nodes are
+     * isolated. A node that has no records of its peer cannot determine the reason itself.
      */
-    static List<PathExplanation> knowing(List<PathExplanation> ways, Optional<Reached> apart) {
-        return ways.stream()
-                .map(way ->
-                        way.with(link ->
+    static List<PathExplanation> withIsolation(
+            List<PathExplanation> directions, Optional<CheckResult> isolation) {
+        return directions.stream()
+                .map(direction ->
+                        direction.mapLinks(link ->
                                 link.link() == Link.GRANT && isBroken(link)
-                                        ? apart.orElse(link)
+                                        ? isolation.orElse(link)
                                         : link))
                 .toList();
     }
 
     /**
-     * Corrects both explanations with the result of a live echo test, which is more recent than the periodic probes.
-     * @param passes whether an echo request was answered, or empty if none could be sent
+     * Corrects both explanations with the result of a live echo test, which is more recent than the
+     * periodic probes.
+     *
+     * @param answered whether an echo request was answered, or empty if none could be sent
      */
-    static List<PathExplanation> now(List<PathExplanation> ways, Optional<Boolean> passes) {
-        if (passes.isEmpty()) {
-            return ways;
+    static List<PathExplanation> withEchoResult(
+            List<PathExplanation> directions, Optional<Boolean> answered) {
+        if (answered.isEmpty()) {
+            return directions;
         }
-        if (passes.get()) {
-            return ways.stream()
-                    .map(way ->
-                            way.links().stream().anyMatch(PathExplanation::isSilent)
-                                    ? way.with(link -> isBroken(link) ? link.passed() : link)
-                                    : way)
+        if (answered.get()) {
+            return directions.stream()
+                    .map(direction ->
+                            direction.links().stream().anyMatch(PathExplanation::isProbeFailure)
+                                    ? direction.mapLinks(
+                                            link -> isBroken(link) ? link.asPassed() : link)
+                                    : direction)
                     .toList();
         }
-        return ways.stream()
-                        .flatMap(way -> way.links().stream())
+        return directions.stream()
+                        .flatMap(direction -> direction.links().stream())
                         .anyMatch(PathExplanation::isBroken)
-                ? ways
-                : ways.stream()
-                        .map(way ->
-                                way.with(link -> link.link() == Link.PROBES ? link.lost() : link))
+                ? directions
+                : directions.stream()
+                        .map(direction ->
+                                direction.mapLinks(link ->
+                                        link.link() == Link.PROBES ? link.asFailed() : link))
                         .toList();
     }
 
     /**
-     * Marks the probe link as broken because the given pod does not respond, although the nodes' own probes succeed.
+     * Marks the probe link as broken because the given pod does not respond, although the nodes'
+     * own probes succeed.
      */
-    PathExplanation without(IpAddress pod) {
-        return with(link ->
+    PathExplanation withUnresponsivePod(IpAddress pod) {
+        return mapLinks(link ->
                 link.link() == Link.PROBES
-                        ? new Reached(
+                        ? new CheckResult(
                                 Link.PROBES,
-                                State.BROKEN,
-                                ("the pod %s does not answer pings, although its" + " node %s does: the problem is in that pod").formatted(pod, to),
+                                State.FAILED,
+                                ("the pod %s does not answer pings, although its"
+                                                + " node %s does: the problem is in that pod")
+                                        .formatted(pod, to),
                                 link.records(),
-                                "check that the pod is running and has this" + " address, and that its routes and firewall allow" + " ping")
+                                "check that the pod is running and has this"
+                                        + " address, and that its routes and firewall allow"
+                                        + " ping")
                         : link);
     }
 
     /**
-     * Marks a healthy probe link as unknown, because earlier probes prove nothing while an echo reply is pending.
+     * Marks a healthy probe link as unknown, because earlier probes prove nothing while an echo
+     * reply is pending.
      */
     PathExplanation unconfirmed() {
-        return with(link ->
-                link.link() == Link.PROBES && link.state() == State.HOLDS
-                        ? new Reached(
+        return mapLinks(link ->
+                link.link() == Link.PROBES && link.state() == State.OK
+                        ? new CheckResult(
                                 Link.PROBES,
                                 State.UNKNOWN,
-                                "waiting for an echo reply; previous result: " + link.says(),
+                                "waiting for an echo reply; previous result: " + link.message(),
                                 link.records(),
                                 "")
                         : link);
@@ -124,14 +140,15 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
     }
 
     /**
-     * Returns whether a link is the probe link and is broken. Any other link that is broken while probes succeed affects other traffic than the probes.
+     * Returns whether a link is the probe link and is broken. Any other link that is broken while
+     * probes succeed affects other traffic than the probes.
      */
-    private static boolean isSilent(Reached link) {
+    private static boolean isProbeFailure(CheckResult link) {
         return link.link() == Link.PROBES && isBroken(link);
     }
 
-    private PathExplanation with(UnaryOperator<Reached> news) {
-        return new PathExplanation(from, to, links.stream().map(news).toList(), problem);
+    private PathExplanation mapLinks(UnaryOperator<CheckResult> mapper) {
+        return new PathExplanation(from, to, links.stream().map(mapper).toList(), problem);
     }
 
     Map<String, @Nullable Object> fields() {
@@ -144,38 +161,39 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
     }
 
     /**
-     * Returns the JSON fields of the broken link that is the root cause of the others, or null if no link is broken.
+     * Returns the JSON fields of the broken link that is the root cause of the others, or null if
+     * no link is broken.
      */
-    static @Nullable Map<String, Object> broken(List<PathExplanation> ways) {
-        return ways.stream()
-                .flatMap(way ->
-                        way.links().stream()
+    static @Nullable Map<String, Object> broken(List<PathExplanation> directions) {
+        return directions.stream()
+                .flatMap(direction ->
+                        direction.links().stream()
                                 .filter(PathExplanation::isBroken)
-                                .map(link -> new Seen(way, link)))
-                .min(Comparator.comparing(Seen::link, Explanation.BY_CAUSE))
-                .map(Seen::fields)
+                                .map(link -> new BrokenLink(direction, link)))
+                .min(Comparator.comparing(BrokenLink::link, Explanation.BY_CAUSE))
+                .map(BrokenLink::fields)
                 .orElse(null);
     }
 
-    private record Seen(PathExplanation by, Reached link) {
+    private record BrokenLink(PathExplanation reporter, CheckResult link) {
         Map<String, Object> fields() {
             var fields = new LinkedHashMap<String, Object>();
-            fields.put("from", by.from());
-            fields.put("to", by.to());
+            fields.put("from", reporter.from());
+            fields.put("to", reporter.to());
             fields.putAll(PathExplanation.fields(link));
             return fields;
         }
     }
 
-    private static boolean isBroken(Reached reached) {
-        return reached.state() == State.BROKEN;
+    private static boolean isBroken(CheckResult reached) {
+        return reached.state() == State.FAILED;
     }
 
-    private static Map<String, Object> fields(Reached reached) {
+    private static Map<String, Object> fields(CheckResult reached) {
         var link = new LinkedHashMap<String, Object>();
         link.put("link", lower(reached.link()));
         link.put("state", lower(reached.state()));
-        link.put("message", reached.says());
+        link.put("message", reached.message());
         link.put("records", reached.records());
         link.put("fix", reached.fix());
         return link;

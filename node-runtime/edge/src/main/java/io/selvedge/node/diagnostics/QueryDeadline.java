@@ -12,12 +12,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline of one diagnostic query for responses from other nodes. Also records which responses missed the deadline. Not thread-safe.
+ * The deadline of one diagnostic query for responses from other nodes. Also records which responses
+ * missed the deadline. Not thread-safe.
  */
 final class QueryDeadline {
-    private final long begun = System.nanoTime();
+    private final long startedAt = System.nanoTime();
     private final long nanos;
-    private final TreeSet<String> awaited = new TreeSet<>();
+    private final TreeSet<String> pending = new TreeSet<>();
 
     /**
      * Starts the deadline now. Without a timeout, only the timeouts of the single queries apply.
@@ -27,39 +28,38 @@ final class QueryDeadline {
     }
 
     long nanosLeft() {
-        return Math.max(0, nanos - (System.nanoTime() - begun));
+        return Math.max(0, nanos - (System.nanoTime() - startedAt));
     }
 
     /**
-     * Waits for a response until the deadline. If it is late, returns empty and lists its name in {@link #awaited}; the request itself is not cancelled.
+     * Waits for a response until the deadline. If it is late, returns empty and lists its name in
+     * {@link #pending}; the request itself is not cancelled.
      */
     <T> Optional<T> await(String name, CompletionStage<T> answer) {
-        var coming = answer.thenApply(Optional::of).toCompletableFuture();
+        var future = answer.thenApply(Optional::of).toCompletableFuture();
         long left = nanosLeft();
-        var came =
+        var result =
                 left == 0
-                        ? coming.getNow(Optional.empty())
-                        : coming.completeOnTimeout(Optional.empty(), left, TimeUnit.NANOSECONDS)
+                        ? future.getNow(Optional.empty())
+                        : future.completeOnTimeout(Optional.empty(), left, TimeUnit.NANOSECONDS)
                                 .join();
-        if (came.isEmpty()) {
-            awaited.add(name);
+        if (result.isEmpty()) {
+            pending.add(name);
         }
-        return came;
+        return result;
     }
 
-    /**
-     * Acquires a permit, and returns whether it was acquired before the deadline.
-     */
-    boolean acquire(Semaphore places) {
+    /** Acquires a permit, and returns whether it was acquired before the deadline. */
+    boolean acquire(Semaphore permits) {
         try {
-            return nanosLeft() > 0 && places.tryAcquire(nanosLeft(), TimeUnit.NANOSECONDS);
+            return nanosLeft() > 0 && permits.tryAcquire(nanosLeft(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return false;
         }
     }
 
-    List<String> awaited() {
-        return List.copyOf(awaited);
+    List<String> pending() {
+        return List.copyOf(pending);
     }
 }

@@ -9,11 +9,11 @@ import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.services.ServiceController;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
-import io.selvedge.plan.service.Candidate;
+import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
-import io.selvedge.plan.service.EndpointSelector.Judged;
+import io.selvedge.plan.service.EndpointSelector.Evaluation;
 import io.selvedge.plan.service.Frontend;
 import io.selvedge.plan.service.FrontendTable;
 import io.selvedge.plan.service.PeerLink;
@@ -30,28 +30,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Explains to which endpoints a node sends the connections to a service, in the format of {@code service.schema.json}.
+ * Explains to which endpoints a node sends the connections to a service, in the format of {@code
+ * service.schema.json}.
  */
 final class ServiceDiagnostics {
     /**
-     * The maximum number of endpoints in a response, which bounds its size. The selected endpoints are listed first.
+     * The maximum number of endpoints in a response, which bounds its size. The selected endpoints
+     * are listed first.
      */
     private static final int ENDPOINTS_MAX = 100;
 
     private final View view;
-    private final boolean besideKubeProxy;
-    private int room = ENDPOINTS_MAX;
+    private final boolean hasKubeProxy;
+    private int remaining = ENDPOINTS_MAX;
 
-    private ServiceDiagnostics(View view, boolean besideKubeProxy) {
-        this.besideKubeProxy = besideKubeProxy;
+    private ServiceDiagnostics(View view, boolean hasKubeProxy) {
+        this.hasKubeProxy = hasKubeProxy;
         this.view = view;
     }
 
     /**
      * Returns the {@code namespace/name} of the service that a user refers to.
-     * @throws DiagnosticsService.Problem if the name is unknown or ambiguous; the message suggests alternatives
+     *
+     * @throws DiagnosticsService.QueryException if the name is unknown or ambiguous; the message
+     *     suggests alternatives
      */
-    static String meant(Services services, String text) {
+    static String findService(Services services, String text) {
         var named =
                 services.names()
                         .filter(id -> id.equals(text) || id.endsWith("/" + text))
@@ -61,37 +65,39 @@ final class ServiceDiagnostics {
             return named.getFirst();
         }
         if (!named.isEmpty()) {
-            throw new DiagnosticsService.Problem(
+            throw new DiagnosticsService.QueryException(
                     400,
-                    ("service %s exists in several namespaces: specify the" + " namespace, as in %s")
+                    ("service %s exists in several namespaces: specify the"
+                                    + " namespace, as in %s")
                             .formatted(text, named.getFirst()));
         }
-        var near =
-                DidYouMean.near(
+        var similar =
+                DidYouMean.suggestions(
                         text,
                         services.names()
                                 .map(id ->
                                         text.contains("/") ? id : id.substring(id.indexOf('/') + 1))
                                 .distinct()
                                 .toList());
-        throw new DiagnosticsService.Problem(
+        throw new DiagnosticsService.QueryException(
                 404,
                 "service '%s' not found on this node%s"
                         .formatted(
                                 text,
-                                near.isEmpty()
+                                similar.isEmpty()
                                         ? ": run 'selvedge status' to check the node"
-                                        : "; " + DidYouMean.question(near)));
+                                        : "; " + DidYouMean.question(similar)));
     }
 
     /**
-     * Returns the node of a pod that backs a service, given the pod's name or {@code namespace/name}. Returns null if there is no such pod.
+     * Returns the node of a pod that backs a service, given the pod's name or {@code
+     * namespace/name}. Returns null if there is no such pod.
      */
     static @Nullable Subject nodeOf(Services services, String pod) {
         return services.names()
                 .map(services::get)
                 .filter(Objects::nonNull)
-                .map(Services.Believed::spec)
+                .map(Services.TrustedService::spec)
                 .flatMap(spec ->
                         spec.pods().stream()
                                 .filter(each ->
@@ -104,41 +110,50 @@ final class ServiceDiagnostics {
                 .orElse(null);
     }
 
-    static Map<String, @Nullable Object> own(StatusRegistry board, View view, String service) {
-        var serving = board.serving();
-        var believed = serving.services().get(service);
-        var around = serving.around();
+    static Map<String, @Nullable Object> local(
+            StatusRegistry statusRegistry, View view, String service) {
+        var serving = statusRegistry.serviceState();
+        var trusted = serving.services().get(service);
+        var locality = serving.locality();
         var planner =
-                around == null
+                locality == null
                         ? null
-                        : new FrontendTable(serving.services(), around).planner(service);
+                        : new FrontendTable(serving.services(), locality).planner(service);
         var notes = new ArrayList<String>();
-        for (var said : List.of(board.faults(), board.notes())) {
-            notes.addAll(Stream.ofNullable(said.standing().get(ServiceController.PART)).toList());
+        for (var source : List.of(statusRegistry.faults(), statusRegistry.warnings())) {
+            notes.addAll(
+                    Stream.ofNullable(source.active().get(ServiceController.COMPONENT)).toList());
         }
         var ports = new ArrayList<Map<String, Object>>();
-        if (believed == null) {
+        if (trusted == null) {
             notes.add("the node has not received this service yet");
         } else if (planner == null) {
             notes.add(
-                    "the node has no service rules: another CNI plugin manages its" + " pods, and kube-proxy handles their services");
+                    "the node has no service rules: another CNI plugin manages its"
+                            + " pods, and kube-proxy handles their services");
         } else {
-            var account =
+            var diagnostics =
                     new ServiceDiagnostics(
-                            view, board.notes().standing().containsKey(ServiceController.PART));
-            planner.choices().stream()
-                    .filter(each -> each.entry().kind() != Frontend.Kind.NODE_PORT_OF_PEERS)
-                    .forEach(each -> ports.add(account.port(each)));
-            believed.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
+                            view,
+                            statusRegistry
+                                    .warnings()
+                                    .active()
+                                    .containsKey(ServiceController.COMPONENT));
+            planner.selections().stream()
+                    .filter(each -> each.entry().kind() != Frontend.Kind.NODE_PORT_FROM_TUNNEL)
+                    .forEach(each -> ports.add(diagnostics.port(each)));
+            trusted.spec().ports().forEach(port -> notes.addAll(notes(planner, port)));
             if (ports.isEmpty()) {
                 notes.add(
-                        believed.spec().clusterIps().isEmpty()
-                                ? "the service is headless: it has DNS records, but" + " no cluster IP to translate"
-                                : "the service's addresses are of an IP family that" + " this node's pods do not have");
+                        trusted.spec().clusterIps().isEmpty()
+                                ? "the service is headless: it has DNS records, but"
+                                        + " no cluster IP to translate"
+                                : "the service's addresses are of an IP family that"
+                                        + " this node's pods do not have");
             }
         }
         var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("version", believed == null ? "" : believed.version().toString());
+        fields.put("version", trusted == null ? "" : trusted.version().toString());
         fields.put("podSource", serving.podSource());
         fields.put("notes", notes);
         fields.put("ports", ports);
@@ -147,33 +162,33 @@ final class ServiceDiagnostics {
 
     private static List<String> notes(ServicePlanner planner, ServiceSpec.Port port) {
         var notes = new ArrayList<String>();
-        if (planner.isWithheld(port)) {
+        if (planner.hasReservedNodePort(port)) {
             notes.add(
-                    ("nodePort %d is not served because the node itself needs that" + " port: use a port from 30000 to 32767")
+                    ("nodePort %d is not served because the node itself needs that"
+                                    + " port: use a port from 30000 to 32767")
                             .formatted(port.nodePort()));
         }
         if (planner.isUnmatched(port)) {
             notes.add(
-                    ("no EndpointSlice has a port named '%s': use the same port name" + " as in the Service")
+                    ("no EndpointSlice has a port named '%s': use the same port name"
+                                    + " as in the Service")
                             .formatted(port.name()));
         }
         return notes;
     }
 
-    /**
-     * Copies the fields of a service explanation from another node's reply, in sanitized form.
-     */
-    static Map<String, @Nullable Object> of(UntrustedReply told) {
+    /** Copies the fields of a service explanation from another node's reply, in sanitized form. */
+    static Map<String, @Nullable Object> of(UntrustedReply reply) {
         var fields =
-                new LinkedHashMap<String, @Nullable Object>(told.textsOf("version", "podSource"));
-        fields.put("notes", told.texts("notes"));
+                new LinkedHashMap<String, @Nullable Object>(reply.textsOf("version", "podSource"));
+        fields.put("notes", reply.texts("notes"));
         fields.put(
                 "ports",
-                told.objects("ports").stream()
+                reply.objects("ports").stream()
                         .map(port -> {
-                            var said = port.textsOf("at", "rule");
-                            said.put("more", port.number("more"));
-                            said.put(
+                            var entry = port.textsOf("at", "rule");
+                            entry.put("more", port.number("more"));
+                            entry.put(
                                     "endpoints",
                                     port.objects("endpoints").stream()
                                             .map(each ->
@@ -181,17 +196,17 @@ final class ServiceDiagnostics {
                                                             "pod", "node", "address", "verdict",
                                                             "why", "since"))
                                             .toList());
-                            return said;
+                            return entry;
                         })
                         .toList());
         return fields;
     }
 
-    private Map<String, Object> port(ServicePlanner.Chosen chosen) {
+    private Map<String, Object> port(ServicePlanner.Selection chosen) {
         var entry = chosen.entry();
-        var judged = chosen.choice().judged();
-        var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, room)));
-        room -= shown.size();
+        var judged = chosen.selector().evaluations();
+        var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, remaining)));
+        remaining -= shown.size();
         var fields = new LinkedHashMap<String, Object>();
         fields.put(
                 "at",
@@ -201,7 +216,7 @@ final class ServiceDiagnostics {
                                     .formatted(
                                             new Frontend.Backend(entry.address(), entry.port()),
                                             entry.protocol());
-                    case NODE_PORT, NODE_PORT_OF_PEERS, NODE_PORT_OF_STRANGERS ->
+                    case NODE_PORT, NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL ->
                             "NodePort %d/%s%s%s"
                                     .formatted(
                                             entry.port(),
@@ -213,8 +228,8 @@ final class ServiceDiagnostics {
                 });
         boolean none =
                 judged.isEmpty() || judged.getFirst().verdict() != EndpointSelector.Verdict.CHOSEN;
-        var otherwise = besideKubeProxy ? "kube-proxy" : "refused";
-        fields.put("rule", none ? otherwise : kebab(chosen.choice().rule()));
+        var otherwise = hasKubeProxy ? "kube-proxy" : "refused";
+        fields.put("rule", none ? otherwise : kebab(chosen.selector().rule()));
         fields.put("more", judged.size() - shown.size());
         fields.put(
                 "endpoints",
@@ -222,7 +237,7 @@ final class ServiceDiagnostics {
         return fields;
     }
 
-    private Map<String, Object> endpoint(Judged judged, ServiceSpec.Port port, boolean none) {
+    private Map<String, Object> endpoint(Evaluation judged, ServiceSpec.Port port, boolean none) {
         var pod = judged.candidate().pod();
         var grant = pod.node() == null ? null : view.grant(pod.node());
         var fields = new LinkedHashMap<String, Object>();
@@ -236,69 +251,74 @@ final class ServiceDiagnostics {
                 "why",
                 none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
                         ? "outside the widest scope that selvedge.io/nearest allows"
-                        : why(judged));
+                        : reason(judged));
         fields.put("since", since(judged));
         return fields;
     }
 
-    private static String why(Judged judged) {
+    private static String reason(Evaluation judged) {
         boolean claimed = judged.candidate().claim() != null;
-        int millis = PeerLatencies.NEAR_MILLIS << judged.link().distance();
+        int millis = PeerLatencies.BASE_RTT_MILLIS << judged.link().distance();
         return switch (judged.verdict()) {
             case CHOSEN ->
-                    switch (judged.way()) {
-                                case HERE -> "on this node";
-                                case TUNNEL -> "through a tunnel, round trip up to %d ms".formatted(millis);
+                    switch (judged.reach()) {
+                                case LOCAL -> "on this node";
+                                case TUNNEL ->
+                                        "through a tunnel, round trip up to %d ms"
+                                                .formatted(millis);
                                 case UNDERLAY, NONE -> "outside the fabric, unencrypted";
                             }
                             + (judged.candidate().pod().traits().condition()
                                             == ServiceSpec.Condition.DRAINING
                                     ? "; the pod is terminating, but no ready endpoint is usable"
                                     : claimed
-                                            ? "; ready according to its node, but not yet" + " according to the Kubernetes API"
+                                            ? "; ready according to its node, but not yet"
+                                                    + " according to the Kubernetes API"
                                             : "");
             case FAR ->
-                    ("the round trip takes up to %d ms, more than twice as long as" + " to other endpoints")
+                    ("the round trip takes up to %d ms, more than twice as long as"
+                                    + " to other endpoints")
                             .formatted(millis);
-            default -> against(judged.verdict(), judged.candidate());
+            default -> exclusionReason(judged.verdict(), judged.candidate());
         };
     }
 
-    /**
-     * Returns the reason why an endpoint was not selected.
-     */
-    static String against(EndpointSelector.Verdict verdict, Candidate candidate) {
+    /** Returns the reason why an endpoint was not selected. */
+    static String exclusionReason(EndpointSelector.Verdict verdict, EndpointCandidate candidate) {
         return switch (verdict) {
             case CHOSEN -> "nothing";
-            case GONE -> "its node no longer runs this pod at this address; the Kubernetes API" + " is not up to date yet";
+            case STALE ->
+                    "its node no longer runs this pod at this address; the Kubernetes API"
+                            + " is not up to date yet";
             case UNREADY ->
                     candidate.claim() != null
                             ? "not ready according to its node"
                             : "not ready according to the Kubernetes API";
-            case OUT_OF_REACH -> "its node shares no Community with this node";
+            case NOT_ALLOWED -> "its node shares no Community with this node";
             case NOT_LOCAL -> "on another node, and the traffic policy is Local";
-            case DEAD -> "its node is unreachable: run 'selvedge why-not' for details";
+            case DOWN -> "its node is unreachable: run 'selvedge why-not' for details";
             case DRAINING -> "the pod is terminating";
             case UNENCRYPTED -> "outside the fabric, and endpoints inside the fabric are available";
-            case SHAKY -> "the path to its node is losing packets or has only just recovered";
+            case FLAPPING -> "the path to its node is losing packets or has only just recovered";
             case FAR, NOT_NEAREST -> "not among the nearest endpoints";
         };
     }
 
     /**
-     * Returns the time since which an endpoint's verdict has applied. Returns an empty string if the verdict is based on the Kubernetes API, whose change times are in the audit log.
+     * Returns the time since which an endpoint's verdict has applied. Returns an empty string if
+     * the verdict is based on the Kubernetes API, whose change times are in the audit log.
      */
-    private static String since(Judged judged) {
+    private static String since(Evaluation judged) {
         var claim = judged.candidate().claim();
         boolean ofLink =
                 switch (judged.verdict()) {
-                    case DEAD, SHAKY, FAR -> true;
+                    case DOWN, FLAPPING, FAR -> true;
                     case CHOSEN -> claim == null;
                     default -> false;
                 };
-        if (ofLink && !judged.link().equals(PeerLink.SOUND)) {
+        if (ofLink && !judged.link().equals(PeerLink.STABLE)) {
             return Instant.now()
-                    .minusMillis(SteadyClock.nowMillis() - judged.link().since())
+                    .minusMillis(MonotonicClock.nowMillis() - judged.link().since())
                     .toString();
         }
         return claim == null ? "" : Instant.ofEpochSecond(claim.since()).toString();

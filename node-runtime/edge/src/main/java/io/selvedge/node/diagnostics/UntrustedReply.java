@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON reply from another node, which may be malicious. The accessors truncate strings and replace control characters, so that a reply cannot inject terminal escape sequences.
+ * A JSON reply from another node, which may be malicious. The accessors truncate strings and
+ * replace control characters, so that a reply cannot inject terminal escape sequences.
  */
 record UntrustedReply(Map<?, ?> fields) {
     /**
@@ -23,6 +24,7 @@ record UntrustedReply(Map<?, ?> fields) {
 
     /**
      * Parses a reply.
+     *
      * @throws IllegalArgumentException if the text is not a JSON object
      */
     static UntrustedReply parse(String json) {
@@ -30,19 +32,19 @@ record UntrustedReply(Map<?, ?> fields) {
             if (JSON.std.anyFrom(json) instanceof Map<?, ?> fields) {
                 return new UntrustedReply(fields);
             }
-            throw new IllegalArgumentException("the reply from the other node is not a JSON object");
-        } catch (IOException senseless) {
-            throw new IllegalArgumentException("the reply from the other node is not a JSON object", senseless);
+            throw new IllegalArgumentException(
+                    "the reply from the other node is not a JSON object");
+        } catch (IOException malformed) {
+            throw new IllegalArgumentException(
+                    "the reply from the other node is not a JSON object", malformed);
         }
     }
 
     String text(String name) {
-        return clean(fields.get(name));
+        return sanitize(fields.get(name));
     }
 
-    /**
-     * Returns the given fields as sanitized strings, in the given order.
-     */
+    /** Returns the given fields as sanitized strings, in the given order. */
     Map<String, Object> textsOf(String... names) {
         var texts = new LinkedHashMap<String, Object>();
         Stream.of(names).forEach(name -> texts.put(name, text(name)));
@@ -61,15 +63,13 @@ record UntrustedReply(Map<?, ?> fields) {
         return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : null;
     }
 
-    /**
-     * Returns a field as a floating-point number, or null if it is not a number.
-     */
+    /** Returns a field as a floating-point number, or null if it is not a number. */
     @Nullable Double real(String name) {
         return fields.get(name) instanceof Number number ? number.doubleValue() : null;
     }
 
     List<String> texts(String name) {
-        return all(name).stream().map(UntrustedReply::clean).toList();
+        return all(name).stream().map(UntrustedReply::sanitize).toList();
     }
 
     List<Double> numbers(String name) {
@@ -90,8 +90,8 @@ record UntrustedReply(Map<?, ?> fields) {
         return fields.get(name) instanceof Collection<?> all ? all : List.of();
     }
 
-    private static String clean(@Nullable Object text) {
-        var said = Objects.toString(text, "");
-        return said.substring(0, Math.min(said.length(), TEXT_MAX)).replaceAll("\\p{Cntrl}", " ");
+    private static String sanitize(@Nullable Object text) {
+        var raw = Objects.toString(text, "");
+        return raw.substring(0, Math.min(raw.length(), TEXT_MAX)).replaceAll("\\p{Cntrl}", " ");
     }
 }

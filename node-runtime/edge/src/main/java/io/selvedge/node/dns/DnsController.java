@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.dns;
 
-import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
-import io.selvedge.dns.server.DnsServer.Door;
+import io.selvedge.dns.server.DnsServer.ListenEndpoint;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.settings.NameSettings;
+import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.Faults;
 import io.selvedge.node.status.StatusRegistry;
@@ -28,148 +28,155 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts a node's DNS server as soon as there is an address to listen on, and updates the server when services or the plan change. Thread-safe. The server starts in the background, so callers do not wait for it.
+ * Starts a node's DNS server as soon as there is an address to listen on, and updates the server
+ * when services or the plan change. Thread-safe. The server starts in the background, so callers do
+ * not wait for it.
  */
 public final class DnsController implements AutoCloseable {
-    /**
-     * The component name under which DNS faults are reported.
-     */
-    public static final String PART = "dns";
+    /** The component name under which DNS faults are reported. */
+    public static final String COMPONENT = "dns";
 
-    private final NameSettings settings;
-    private final Path folder;
-    private final StatusRegistry board;
+    private final DnsSettings settings;
+    private final Path directory;
+    private final StatusRegistry statusRegistry;
     private @Nullable ServiceFacts facts;
     private @Nullable DnsServer server;
-    private boolean begun;
+    private boolean starting;
     private boolean closed;
 
     /**
      * Creates a controller whose server has not started yet.
-     * @param folder a directory in which Netty may temporarily unpack its native library
+     *
+     * @param directory a directory in which Netty may temporarily unpack its native library
      */
-    public DnsController(NameSettings settings, Path folder, StatusRegistry board) {
+    public DnsController(DnsSettings settings, Path directory, StatusRegistry statusRegistry) {
         this.settings = settings;
-        this.folder = folder;
-        this.board = board;
-        board.leave(settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
+        this.directory = directory;
+        this.statusRegistry = statusRegistry;
+        statusRegistry.publish(
+                settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
     }
 
     /**
-     * Updates the services, view and plan from which DNS responses are built, and starts the server if necessary.
+     * Updates the services, view and plan from which DNS responses are built, and starts the server
+     * if necessary.
      */
-    public synchronized void keep(ServiceFacts now) {
-        if (!settings.enabled() || closed || (facts != null && facts.areSame(now))) {
+    public synchronized void update(ServiceFacts now) {
+        if (!settings.enabled() || closed || (facts != null && facts.isSameAs(now))) {
             return;
         }
         facts = now;
         if (server != null) {
-            server.serve(now, doors(now.plan(), now.view()));
-        } else if (!begun) {
-            begun = !doors(now.plan(), now.view()).isEmpty();
-            board.leave(begun ? new DnsServerState.Starting() : new DnsServerState.Off());
-            if (begun) {
+            server.serve(now, listeners(now.plan(), now.view()));
+        } else if (!starting) {
+            starting = !listeners(now.plan(), now.view()).isEmpty();
+            statusRegistry.publish(
+                    starting ? new DnsServerState.Starting() : new DnsServerState.Off());
+            if (starting) {
                 Thread.ofPlatform().name("dns-start").daemon().start(() -> start(now));
             }
         }
     }
 
     private void start(ServiceFacts first) {
-        System.setProperty("io.netty.native.workdir", folder.toString());
+        System.setProperty("io.netty.native.workdir", directory.toString());
         try {
-            adopt(new DnsServer(settings.server(), first, this::watch));
+            onStarted(new DnsServer(settings.server(), first, this::onCondition));
         } catch (RuntimeException failed) {
-            retry(failed);
+            onStartFailure(failed);
         }
     }
 
-    private synchronized void adopt(DnsServer started) {
+    private synchronized void onStarted(DnsServer started) {
         if (closed) {
             started.close();
             return;
         }
         var now = Objects.requireNonNull(facts);
         server = started;
-        started.serve(now, doors(now.plan(), now.view()));
+        started.serve(now, listeners(now.plan(), now.view()));
     }
 
-    private synchronized void retry(RuntimeException failed) {
-        board.faults().say(PART, "failed to start the DNS server: " + failed);
+    private synchronized void onStartFailure(RuntimeException failed) {
+        statusRegistry.faults().raise(COMPONENT, "failed to start the DNS server: " + failed);
         facts = null;
-        begun = false;
+        starting = false;
     }
 
-    private Set<Door> doors(Plan plan, View view) {
-        var doors = new HashSet<Door>();
+    private Set<ListenEndpoint> listeners(Plan plan, View view) {
+        var listeners = new HashSet<ListenEndpoint>();
         for (var address : settings.addresses()) {
-            if (holds(plan, address)) {
-                doors.add(
-                        new Door(
+            if (hasAddress(plan, address)) {
+                listeners.add(
+                        new ListenEndpoint(
                                 new InetSocketAddress(address.toInetAddress(), NameServers.PORT),
                                 false));
             }
         }
         var grant = view.grant(plan.self());
-        if (grant != null && settings.openPort() != 0) {
+        if (grant != null && settings.externalPort() != 0) {
             var open =
-                    settings.openAddresses().isEmpty() && grant.payload().isConnector()
+                    settings.externalAddresses().isEmpty() && grant.payload().isConnector()
                             ? gateways(plan, grant.payload())
-                            : settings.openAddresses();
+                            : settings.externalAddresses();
             open.forEach(address ->
-                    doors.add(
-                            new Door(
+                    listeners.add(
+                            new ListenEndpoint(
                                     new InetSocketAddress(
-                                            address.toInetAddress(), settings.openPort()),
+                                            address.toInetAddress(), settings.externalPort()),
                                     true)));
         }
-        return doors;
+        return listeners;
     }
 
     private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
         return grant.podCidrs().stream()
                 .map(Cidr::gateway)
-                .filter(each -> holds(plan, each))
+                .filter(each -> hasAddress(plan, each))
                 .toList();
     }
 
-    private static boolean holds(Plan plan, IpAddress address) {
+    private static boolean hasAddress(Plan plan, IpAddress address) {
         return plan.ip().values().stream()
                 .anyMatch(each ->
-                        each.resource() instanceof IpResource.Address held
-                                && held.address().equals(address));
+                        each.resource() instanceof IpResource.Address assigned
+                                && assigned.address().equals(address));
     }
 
-    private void watch(DnsServer watched, DnsServer.Condition condition) {
-        board.heartbeats().beat(PART);
-        board.leave(
-                new DnsServerState.Served(
+    private void onCondition(DnsServer watched, DnsServer.Status condition) {
+        statusRegistry.heartbeats().beat(COMPONENT);
+        statusRegistry.publish(
+                new DnsServerState.Running(
                         watched, settings.server().resolve().zones().domain(), condition));
-        say(
-                board.faults(),
-                condition.closed().entrySet().stream()
-                        .map(door ->
-                                ("the DNS server cannot listen on %s (%s): free that" + " port, or set selvedge.node.dns.%s")
+        updateFault(
+                statusRegistry.faults(),
+                condition.bindErrors().entrySet().stream()
+                        .map(listener ->
+                                ("the DNS server cannot listen on %s (%s): free that"
+                                                + " port, or set selvedge.node.dns.%s")
                                         .formatted(
-                                                NameServers.text(door.getKey().address()),
-                                                door.getValue(),
-                                                door.getKey().open()
+                                                NameServers.text(listener.getKey().address()),
+                                                listener.getValue(),
+                                                listener.getKey().external()
                                                         ? "global"
                                                         : "enabled = off")));
-        say(
-                board.notes(),
+        updateFault(
+                statusRegistry.warnings(),
                 condition.upstreams().entrySet().stream()
-                        .filter(each -> each.getValue() == Upstreams.State.LOOPS)
+                        .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
                         .map(each ->
-                                ("the upstream DNS server %s forwards queries back" + " to this node: configure a different upstream in" + " selvedge.node.dns.forwards")
+                                ("the upstream DNS server %s forwards queries back"
+                                                + " to this node: configure a different upstream in"
+                                                + " selvedge.node.dns.forwards")
                                         .formatted(NameServers.text(each.getKey()))));
     }
 
-    private static void say(Faults to, Stream<String> sentences) {
-        var all = sentences.sorted().collect(Collectors.joining("; "));
+    private static void updateFault(Faults to, Stream<String> messages) {
+        var all = messages.sorted().collect(Collectors.joining("; "));
         if (all.isEmpty()) {
-            to.clear(PART);
+            to.clear(COMPONENT);
         } else {
-            to.say(PART, all);
+            to.raise(COMPONENT, all);
         }
     }
 

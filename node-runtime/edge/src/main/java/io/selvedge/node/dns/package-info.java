@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 
 /**
- * Runs the DNS server inside the node agent. {@link io.selvedge.node.dns.DnsController} determines the listen addresses and publishes the server's status.
+ * Runs the DNS server inside the node agent. {@link io.selvedge.node.dns.DnsController} determines
+ * the listen addresses and publishes the server's status.
  */
 @NullMarked
 package io.selvedge.node.dns;

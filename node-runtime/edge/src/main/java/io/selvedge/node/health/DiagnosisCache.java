@@ -13,126 +13,129 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the diagnosed fault of each unreachable peer and schedules repeated diagnoses with exponential backoff. The owning thread reports the unreachable peers in every round. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Caches the diagnosed fault of each unreachable peer and schedules repeated diagnoses with
+ * exponential backoff. The owning thread reports the unreachable peers in every round. Not
+ * thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class DiagnosisCache {
     /**
-     * The initial delay before a diagnosis is repeated. It is short because the first diagnosis may have run before the cause was visible.
+     * The initial delay before a diagnosis is repeated. It is short because the first diagnosis may
+     * have run before the cause was visible.
      */
-    static final long AGAIN_MILLIS = 5_000;
+    static final long RETRY_MIN_MILLIS = 5_000;
 
-    static final long AGAIN_MILLIS_MAX = 160_000;
+    static final long RETRY_MAX_MILLIS = 160_000;
 
-    /**
-     * The maximum number of peers per diagnosis, which prevents a flood of test packets.
-     */
-    static final int AT_ONCE = 32;
+    /** The maximum number of peers per diagnosis, which prevents a flood of test packets. */
+    static final int BATCH_SIZE = 32;
 
-    /**
-     * The time that a new tunnel gets to become established before it is diagnosed.
-     */
-    static final long BEGINS_MILLIS = 15_000;
+    /** The time that a new tunnel gets to become established before it is diagnosed. */
+    static final long STARTUP_GRACE_MILLIS = 15_000;
 
     /**
-     * The time for which a peer must use the relay before its direct path is diagnosed. A restart of either end causes a shorter relay fallback.
+     * The time for which a peer must use the relay before its direct path is diagnosed. A restart
+     * of either end causes a shorter relay fallback.
      */
-    static final long DETOUR_MILLIS = 30_000;
+    static final long RELAYED_GRACE_MILLIS = 30_000;
 
     private static final long NEVER = Long.MIN_VALUE / 2;
 
     private final Map<String, Finding> findings = new HashMap<>();
-    private final SortedMap<String, UnreachablePeer> silent = new TreeMap<>();
+    private final SortedMap<String, UnreachablePeer> unreachable = new TreeMap<>();
     private final Map<String, Long> since = new HashMap<>();
 
     /**
-     * The diagnosed fault of a peer, the number of diagnoses so far, and the start time of the last diagnosis.
+     * The diagnosed fault of a peer, the number of diagnoses so far, and the start time of the last
+     * diagnosis.
      */
     private record Finding(UnreachablePeer.Kind kind, @Nullable Fault fault, int times, long at) {
         long due() {
-            return at + Backoff.delayAfter(AGAIN_MILLIS, times - 1, AGAIN_MILLIS_MAX);
+            return at + Backoff.delayAfter(RETRY_MIN_MILLIS, times - 1, RETRY_MAX_MILLIS);
         }
     }
 
     /**
-     * Records that a peer is unreachable in this round, and returns its fault, or null if none has been found yet.
+     * Records that a peer is unreachable in this round, and returns its fault, or null if none has
+     * been found yet.
      */
-    @Nullable Fault of(UnreachablePeer silence) {
-        silent.merge(silence.key(), silence, (one, other) -> one.fell() ? one : other);
-        var known = known(silence);
-        return known == null ? null : known.fault();
+    @Nullable Fault of(UnreachablePeer peer) {
+        unreachable.merge(peer.key(), peer, (one, other) -> one.wasReachable() ? one : other);
+        var finding = finding(peer);
+        return finding == null ? null : finding.fault();
     }
 
     /**
-     * Returns whether the first diagnosis of the peer is still pending. The start of a second diagnosis implies that the first found nothing.
+     * Returns whether the first diagnosis of the peer is still pending. The start of a second
+     * diagnosis implies that the first found nothing.
      */
-    boolean isSought(UnreachablePeer silence) {
-        var known = known(silence);
-        return known == null || (known.fault() == null && known.times() == 1);
+    boolean isPending(UnreachablePeer peer) {
+        var finding = finding(peer);
+        return finding == null || (finding.fault() == null && finding.times() == 1);
     }
 
-    private @Nullable Finding known(UnreachablePeer silence) {
-        var known = findings.get(silence.key());
-        return known == null || known.kind() != silence.kind() ? null : known;
+    private @Nullable Finding finding(UnreachablePeer peer) {
+        var finding = findings.get(peer.key());
+        return finding == null || finding.kind() != peer.kind() ? null : finding;
     }
 
     /**
-     * Finishes a round, discards the peers that were not reported as unreachable in it, and returns the peers to diagnose now.
+     * Finishes a round, discards the peers that were not reported as unreachable in it, and returns
+     * the peers to diagnose now.
      */
     List<UnreachablePeer> endRound(long now) {
-        findings.keySet().retainAll(silent.keySet());
-        since.keySet().retainAll(silent.keySet());
-        silent.keySet().forEach(key -> since.putIfAbsent(key, now));
+        findings.keySet().retainAll(unreachable.keySet());
+        since.keySet().retainAll(unreachable.keySet());
+        unreachable.keySet().forEach(key -> since.putIfAbsent(key, now));
         var due =
-                silent.values().stream()
-                        .filter(silence -> dueAt(silence) <= now && !isBeginning(silence, now))
+                unreachable.values().stream()
+                        .filter(peer -> dueAt(peer) <= now && !isInGracePeriod(peer, now))
                         .sorted(Comparator.comparingLong(this::dueAt))
-                        .limit(AT_ONCE)
+                        .limit(BATCH_SIZE)
                         .toList();
-        silent.clear();
+        unreachable.clear();
         return due;
     }
 
-    private boolean isBeginning(UnreachablePeer silence, long now) {
-        long patience =
-                switch (silence.kind()) {
-                    case TUNNEL -> silence.fell() ? 0 : BEGINS_MILLIS;
-                    case SHORTCUT -> DETOUR_MILLIS;
-                    case ANSWERS, TCP, UDP -> 0;
+    private boolean isInGracePeriod(UnreachablePeer peer, long now) {
+        long graceMillis =
+                switch (peer.kind()) {
+                    case TUNNEL -> peer.wasReachable() ? 0 : STARTUP_GRACE_MILLIS;
+                    case DIRECT_PATH -> RELAYED_GRACE_MILLIS;
+                    case PING, TCP, UDP -> 0;
                 };
-        return now - since.getOrDefault(silence.key(), now) < patience;
+        return now - since.getOrDefault(peer.key(), now) < graceMillis;
     }
 
-    private long dueAt(UnreachablePeer silence) {
-        var known = known(silence);
-        return known == null ? NEVER : known.due();
+    private long dueAt(UnreachablePeer peer) {
+        var finding = finding(peer);
+        return finding == null ? NEVER : finding.due();
     }
 
-    /**
-     * Records the start of a diagnosis, which may not find a fault.
-     */
-    void searching(List<UnreachablePeer> silences, long now) {
-        for (var silence : silences) {
-            var known = known(silence);
-            var fault = known == null ? null : known.fault();
-            int times = known == null ? 0 : known.times();
-            findings.put(silence.key(), new Finding(silence.kind(), fault, times + 1, now));
+    /** Records the start of a diagnosis, which may not find a fault. */
+    void markStarted(List<UnreachablePeer> peers, long now) {
+        for (var peer : peers) {
+            var finding = finding(peer);
+            var fault = finding == null ? null : finding.fault();
+            int times = finding == null ? 0 : finding.times();
+            findings.put(peer.key(), new Finding(peer.kind(), fault, times + 1, now));
         }
     }
 
-    /**
-     * Stores the faults that a diagnosis found, by {@link UnreachablePeer#key}.
-     */
-    void found(Map<String, Fault> faults) {
+    /** Stores the faults that a diagnosis found, by {@link UnreachablePeer#key}. */
+    void storeFaults(Map<String, Fault> faults) {
         faults.forEach((key, fault) ->
                 findings.computeIfPresent(
                         key,
-                        (_, known) -> new Finding(known.kind(), fault, known.times(), known.at())));
+                        (_, finding) ->
+                                new Finding(finding.kind(), fault, finding.times(), finding.at())));
     }
 
     /**
-     * Resets the backoff of all peers, so that they are diagnosed again soon after a relevant change on the host.
+     * Resets the backoff of all peers, so that they are diagnosed again soon after a relevant
+     * change on the host.
      */
-    void doubt() {
-        findings.replaceAll((_, known) -> new Finding(known.kind(), known.fault(), 1, known.at()));
+    void invalidate() {
+        findings.replaceAll(
+                (_, finding) -> new Finding(finding.kind(), finding.fault(), 1, finding.at()));
     }
 }

@@ -15,53 +15,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules slow diagnostic tasks that send packets and run programs. Runs one task at a time, and rate-limits tasks while the host is overloaded. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Schedules slow diagnostic tasks that send packets and run programs. Runs one task at a time, and
+ * rate-limits tasks while the host is overloaded. Not thread-safe. Times are milliseconds on a
+ * monotonic clock.
  */
 final class DiagnosisQueue {
-    /**
-     * The last-run time of a task that has never run.
-     */
+    /** The last-run time of a task that has never run. */
     static final long NEVER = Long.MIN_VALUE / 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(DiagnosisQueue.class);
 
     /**
-     * The minimum interval before an urgent task while the host is overloaded. Other tasks wait for {@link #BUSY_MILLIS}.
+     * The minimum interval before an urgent task while the host is overloaded. Other tasks wait for
+     * {@link #BUSY_MILLIS}.
      */
     private static final long URGENT_BUSY_MILLIS = 5_000;
 
     private static final long BUSY_MILLIS = 10_000;
 
     /**
-     * The interval between tasks on an overloaded host is multiplied by the number of peers divided by this value, up to a factor of 4. With many peers, some are always unreachable.
+     * The interval between tasks on an overloaded host is multiplied by the number of peers divided
+     * by this value, up to a factor of 4. With many peers, some are always unreachable.
      */
-    private static final int PEERS = 4;
+    private static final int PEERS_PER_INTERVAL = 4;
 
     private final Executor owner;
     private final BooleanSupplier busy;
     private final LongSupplier millis;
-    private final List<Wish> wishes = new ArrayList<>();
-    private boolean searching;
-    private long searchedAt = NEVER;
+    private final List<Request> requests = new ArrayList<>();
+    private boolean running;
+    private long finishedAt = NEVER;
 
-    /**
-     * A blocking diagnostic task that returns a result.
-     */
+    /** A blocking diagnostic task that returns a result. */
     @FunctionalInterface
-    interface Search<T> {
-        T find() throws IOException;
+    interface Task<T> {
+        T call() throws IOException;
     }
 
     /**
      * A request to run a task. Urgent requests go first, followed by the task that ran longest ago.
      */
-    private record Wish(boolean urgent, long last, Runnable begin) {
-        static final Comparator<Wish> TURN =
-                Comparator.comparing(Wish::urgent).reversed().thenComparingLong(Wish::last);
+    private record Request(boolean urgent, long lastRun, Runnable start) {
+        static final Comparator<Request> PRIORITY =
+                Comparator.comparing(Request::urgent)
+                        .reversed()
+                        .thenComparingLong(Request::lastRun);
     }
 
     /**
      * Creates an empty queue.
+     *
      * @param owner runs callbacks on the thread that owns this queue
      * @param busy reports whether the host is overloaded
      */
@@ -72,51 +75,54 @@ final class DiagnosisQueue {
     }
 
     /**
-     * Requests a task for this round. A request that is not selected is discarded and must be repeated in the next round.
+     * Requests a task for this round. A request that is not selected is discarded and must be
+     * repeated in the next round.
+     *
      * @param lastRun the time at which the same task last ran, or {@link #NEVER}
      * @param start creates the task if the request is selected
      * @param onResult receives the result if the task succeeds
      */
-    <T> void want(boolean urgent, long last, Supplier<Search<T>> begin, Consumer<T> taken) {
-        wishes.add(new Wish(urgent, last, () -> search(begin.get(), taken)));
+    <T> void request(boolean urgent, long lastRun, Supplier<Task<T>> start, Consumer<T> onResult) {
+        requests.add(new Request(urgent, lastRun, () -> runAsync(start.get(), onResult)));
     }
 
     /**
-     * Finishes a round and starts the highest-priority requested task, if the rate limit for this number of peers allows it.
+     * Finishes a round and starts the highest-priority requested task, if the rate limit for this
+     * number of peers allows it.
      */
     void endRound(int peers) {
-        wishes.stream()
-                .min(Wish.TURN)
-                .filter(next -> mayBegin(next, peers))
-                .ifPresent(next -> next.begin().run());
-        wishes.clear();
+        requests.stream()
+                .min(Request.PRIORITY)
+                .filter(next -> mayStart(next, peers))
+                .ifPresent(next -> next.start().run());
+        requests.clear();
     }
 
-    private boolean mayBegin(Wish next, int peers) {
-        long rest =
+    private boolean mayStart(Request next, int peers) {
+        long interval =
                 (next.urgent() ? URGENT_BUSY_MILLIS : BUSY_MILLIS)
-                        * Math.clamp(peers / PEERS, 1, 4);
-        return !searching && (millis.getAsLong() - searchedAt >= rest || !busy.getAsBoolean());
+                        * Math.clamp(peers / PEERS_PER_INTERVAL, 1, 4);
+        return !running && (millis.getAsLong() - finishedAt >= interval || !busy.getAsBoolean());
     }
 
-    private <T> void search(Search<T> search, Consumer<T> taken) {
-        searching = true;
+    private <T> void runAsync(Task<T> task, Consumer<T> onResult) {
+        running = true;
         Thread.ofVirtual()
                 .name("search")
                 .start(() -> {
                     Runnable result = () -> {};
                     try {
-                        T found = search.find();
-                        result = () -> taken.accept(found);
+                        T found = task.call();
+                        result = () -> onResult.accept(found);
                     } catch (IOException | RuntimeException failed) {
                         LOG.atWarn().setCause(failed).log("failed to run a path diagnosis");
                     } finally { // Also after an Error, because no other task can start until this
-                                // runs.
-                        var told = result;
+                        // runs.
+                        var callback = result;
                         owner.execute(() -> {
-                            searching = false;
-                            searchedAt = millis.getAsLong();
-                            told.run();
+                            running = false;
+                            finishedAt = millis.getAsLong();
+                            callback.run();
                         });
                     }
                 });

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import static io.selvedge.node.status.SteadyClock.nowMillis;
+import static io.selvedge.node.status.MonotonicClock.nowMillis;
 
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -12,18 +12,18 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.FpingProber;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.HealthProbeHistory;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -47,146 +47,149 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes all peers from the pod network and publishes their health to the status registry. Also diagnoses the cause when a path is down, and measures the path MTU when a path is up. Slow diagnostic tasks run one at a time on a separate thread.
+ * Probes all peers from the pod network and publishes their health to the status registry. Also
+ * diagnoses the cause when a path is down, and measures the path MTU when a path is up. Slow
+ * diagnostic tasks run one at a time on a separate thread.
  */
 public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
-     * The delay before health is re-evaluated after a reply on a path that was not healthy, so that a recovery is reported quickly.
+     * The delay before health is re-evaluated after a reply on a path that was not healthy, so that
+     * a recovery is reported quickly.
      */
-    private static final Duration SOON = Duration.ofMillis(100);
+    private static final Duration RECOVERY_DELAY = Duration.ofMillis(100);
 
     /**
-     * The peer count up to which health is re-evaluated immediately after such a reply, because the evaluation costs less than a timer.
+     * The peer count up to which health is re-evaluated immediately after such a reply, because the
+     * evaluation costs less than a timer.
      */
-    private static final int FEW = 8;
+    private static final int IMMEDIATE_MAX_PEERS = 8;
 
     /**
-     * The peer count above which a recovery is reported only at the next tick, because each evaluation covers all peers.
+     * The peer count above which a recovery is reported only at the next tick, because each
+     * evaluation covers all peers.
      */
-    private static final int MANY = 256;
+    private static final int FAST_RECOVERY_MAX_PEERS = 256;
 
-/**
-     * A message that the {@link HealthActor} accepts.
-     */
+    /** A message that the {@link HealthActor} accepts. */
     public sealed interface Command {}
 
-    /**
-     * Reports that a plan has been applied to the host, so that its peers must be probed.
-     */
-    public record Keep(Plan plan) implements Command {}
+    /** Reports that a plan has been applied to the host, so that its peers must be probed. */
+    public record PlanApplied(Plan plan) implements Command {}
 
-    private record Answered(IpAddress address, double millis) implements Command {}
+    private record ProbeAnswered(IpAddress address, double millis) implements Command {}
 
-    private record Missed(IpAddress address) implements Command {}
+    private record ProbeMissed(IpAddress address) implements Command {}
 
     private record Tick() implements Command {}
 
-    /**
-     * Delivers the result of a diagnostic task as a callback to run on the actor's thread.
-     */
-    private record Found(Runnable taken) implements Command {}
+    /** Delivers the result of a diagnostic task as a callback to run on the actor's thread. */
+    private record TaskFinished(Runnable callback) implements Command {}
+
+    /** Reports that another program has changed the host's firewall rules. */
+    private record FirewallChanged() implements Command {}
+
+    /** Reports that a pod has retransmitted a TCP SYN. */
+    private record SynRetransmitted() implements Command {}
 
     /**
-     * Reports that another program has changed the host's firewall rules.
-     */
-    private record Barred() implements Command {}
-
-    /**
-     * Reports that a pod has retransmitted a TCP SYN.
-     */
-    private record Repeated() implements Command {}
-
-    /**
-     * Creates probers. {@code inCloud} is true on a cloud agent. The {@code listener} may be called from any thread.
+     * Creates probers. {@code inCloud} is true on a cloud agent. The {@code listener} may be called
+     * from any thread.
      */
     @FunctionalInterface
-    public interface Probers {
+    public interface ProberFactory {
         Prober open(
-                Commands commands, IpAddress source, boolean near, FpingProber.Listener listener);
+                CommandRunner commands,
+                IpAddress source,
+                boolean inCloud,
+                FpingProber.Listener listener);
     }
 
     /**
      * The dependencies of the {@link HealthActor}.
+     *
      * @param host runs programs on the node
      * @param pod runs programs in the probe pod
      * @param ikeProbers creates probers that check whether IKE daemons respond
      * @param onFirewallChange registers a callback for when another program adds a firewall rule
-     * @param onSynRetransmit registers a callback for when a pod's TCP connection attempt gets no response
+     * @param onSynRetransmit registers a callback for when a pod's TCP connection attempt gets no
+     *     response
      * @param probeFaster increases the probe rate briefly
      * @param busy reports whether the host is overloaded
      * @param core receives probe results and path MTUs for the node's core logic
      */
-    public record Parts(
-            Commands host,
-            Commands pod,
-            Probers probers,
-            Function<Consumer<IkeProbe>, IkeProber> knockers,
-            Consumer<Runnable> firewall,
-            Consumer<Runnable> unanswered,
-            Runnable hurry,
+    public record Dependencies(
+            CommandRunner host,
+            CommandRunner pod,
+            ProberFactory probers,
+            Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers,
+            Consumer<Runnable> onFirewallChange,
+            Consumer<Runnable> onSynRetransmit,
+            Runnable probeFaster,
             BooleanSupplier busy,
             Consumer<NodeInput> core,
-            StatusRegistry board) {}
+            StatusRegistry statusRegistry) {}
 
     /**
-     * Identifies a prober. Connectors have a separate prober, because they are compared with each other and must be probed at the same rate regardless of the number of other peers.
+     * Identifies a prober. Connectors have a separate prober, because they are compared with each
+     * other and must be probed at the same rate regardless of the number of other peers.
      */
-    private record Asker(ProbeSource from, boolean ofConnectors) {}
+    private record ProberKey(ProbeSource from, boolean forConnectors) {}
 
-    private final Parts parts;
+    private final Dependencies deps;
     private final TimerScheduler<Command> timers;
-    private final Diagnosis diagnosis;
+    private final PathDiagnoser diagnoser;
     private final FpingProber.Listener listener;
-    private final HealthProbeHistory proofs = new HealthProbeHistory();
-    private final RttEstimator distances = new RttEstimator();
-    private final DiagnosisCache reasons = new DiagnosisCache();
-    private final DiagnosisQueue searches;
-    private final Map<Asker, Prober> probers = new HashMap<>();
-    private final PathMtus sizes = new PathMtus();
-    private final TcpUdpProbe connections = new TcpUdpProbe();
-    private final ProbeTargets ways;
-    private final HealthEvaluator verdicts;
+    private final HealthProbeHistory history = new HealthProbeHistory();
+    private final RttEstimator latencies = new RttEstimator();
+    private final DiagnosisCache diagnoses = new DiagnosisCache();
+    private final DiagnosisQueue tasks;
+    private final Map<ProberKey, Prober> probers = new HashMap<>();
+    private final PathMtus pathMtus = new PathMtus();
+    private final TcpUdpProbe tcpUdpProbe = new TcpUdpProbe();
+    private final ProbeTargets probeTargets;
+    private final HealthEvaluator evaluator;
+
+    /** The time since which each peer has used its current path, by peer name. */
+    private Map<String, Long> pathSince = Map.of();
 
     /**
-     * The time since which each peer has used its current path, by peer name.
+     * The peers that are throttled for flooding this node. They are not probed, because the replies
+     * would be dropped along with their other traffic.
      */
-    private Map<String, Long> since = Map.of();
-
-    /**
-     * The peers that are throttled for flooding this node. They are not probed, because the replies would be dropped along with their other traffic.
-     */
-    private Set<IpAddress> slowed = Set.of();
+    private Set<IpAddress> throttled = Set.of();
 
     private @Nullable Plan plan;
     private Map<IpAddress, IpAddress> connectors = Map.of();
-    private @Nullable NodeInput told;
-    private @Nullable NodeInput relays;
-    private Map<Subject, FlapDamping.Probed> probed = Map.of();
+    private @Nullable NodeInput lastConnectorReport;
+    private @Nullable NodeInput lastRelayReport;
+    private Map<Subject, FlapDamping.ProbeResult> lastPeerReport = Map.of();
 
     private HealthActor(
-            ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts) {
+            ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies deps) {
         super(context);
-        this.parts = parts;
+        this.deps = deps;
         this.timers = timers;
-        this.ways = new ProbeTargets(parts.host(), parts.pod());
-        this.verdicts =
+        this.probeTargets = new ProbeTargets(deps.host(), deps.pod());
+        this.evaluator =
                 new HealthEvaluator(
-                        ways,
-                        proofs,
-                        connections,
-                        sizes,
-                        reasons,
-                        parts.board().faults(),
-                        SteadyClock::nowMillis);
-        this.diagnosis = new Diagnosis(parts.host(), parts.knockers());
+                        probeTargets,
+                        history,
+                        tcpUdpProbe,
+                        pathMtus,
+                        diagnoses,
+                        deps.statusRegistry().faults(),
+                        MonotonicClock::nowMillis);
+        this.diagnoser = new PathDiagnoser(deps.host(), deps.ikeProbers());
         var self = context.getSelf();
-        this.searches =
+        this.tasks =
                 new DiagnosisQueue(
-                        taken -> self.tell(new Found(taken)), parts.busy(), SteadyClock::nowMillis);
-        parts.firewall().accept(() -> self.tell(new Barred()));
-        parts.unanswered().accept(() -> self.tell(new Repeated()));
+                        callback -> self.tell(new TaskFinished(callback)),
+                        deps.busy(),
+                        MonotonicClock::nowMillis);
+        deps.onFirewallChange().accept(() -> self.tell(new FirewallChanged()));
+        deps.onSynRetransmit().accept(() -> self.tell(new SynRetransmitted()));
         this.listener =
                 new FpingProber.Listener() {
                     @Override
@@ -196,287 +199,294 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
                     @Override
                     public void answered(IpAddress address, double millis) {
-                        self.tell(new Answered(address, millis));
+                        self.tell(new ProbeAnswered(address, millis));
                     }
 
                     @Override
                     public void missed(IpAddress address) {
-                        self.tell(new Missed(address));
+                        self.tell(new ProbeMissed(address));
                     }
                 };
         timers.startTimerWithFixedDelay(new Tick(), TICK);
     }
 
-    public static Behavior<Command> create(Parts parts) {
+    public static Behavior<Command> create(Dependencies deps) {
         return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new HealthActor(context, timers, parts)));
+                context -> Behaviors.withTimers(timers -> new HealthActor(context, timers, deps)));
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Keep.class, this::onKeep)
-                .onMessage(Answered.class, this::onAnswered)
-                .onMessage(Missed.class, this::onMissed)
-                .onMessage(Found.class, this::onFound)
-                .onMessage(Barred.class, _ -> onBarred())
-                .onMessage(Repeated.class, _ -> onRepeated())
+                .onMessage(PlanApplied.class, this::onPlanApplied)
+                .onMessage(ProbeAnswered.class, this::onAnswered)
+                .onMessage(ProbeMissed.class, this::onMissed)
+                .onMessage(TaskFinished.class, this::onTaskFinished)
+                .onMessage(FirewallChanged.class, _ -> onFirewallChanged())
+                .onMessage(SynRetransmitted.class, _ -> onSynRetransmitted())
                 .onMessage(Tick.class, _ -> onTick())
                 .onSignal(PreRestart.class, _ -> stop())
                 .onSignal(PostStop.class, _ -> stop())
                 .build();
     }
 
-    private Behavior<Command> onKeep(Keep keep) {
-        plan = keep.plan();
-        connectors = ways.behindConnectors(keep.plan());
-        boolean near = !keep.plan().cloud().connector().isEmpty();
-        var asked = new HashMap<Asker, SortedSet<IpAddress>>();
+    private Behavior<Command> onPlanApplied(PlanApplied applied) {
+        plan = applied.plan();
+        connectors = probeTargets.connectorsByTarget(applied.plan());
+        boolean inCloud = !applied.plan().cloud().connectorAddresses().isEmpty();
+        var targetsByProber = new HashMap<ProberKey, SortedSet<IpAddress>>();
         var all = new TreeSet<IpAddress>();
-        for (var peer : keep.plan().peers().values()) {
-            if (slowed.contains(peer.address())) {
+        for (var peer : applied.plan().peers().values()) {
+            if (throttled.contains(peer.address())) {
                 continue;
             }
-            for (var way : ways.of(keep.plan(), peer)) {
-                var asker = new Asker(way.from(), connectors.containsKey(way.target()));
-                asked.computeIfAbsent(asker, _ -> new TreeSet<>()).add(way.target());
-                all.add(way.target());
+            for (var probeTarget : probeTargets.of(applied.plan(), peer)) {
+                var key =
+                        new ProberKey(
+                                probeTarget.from(), connectors.containsKey(probeTarget.target()));
+                targetsByProber
+                        .computeIfAbsent(key, _ -> new TreeSet<>())
+                        .add(probeTarget.target());
+                all.add(probeTarget.target());
             }
         }
         probers.entrySet()
                 .removeIf(each -> {
-                    boolean idle = !asked.containsKey(each.getKey());
+                    boolean idle = !targetsByProber.containsKey(each.getKey());
                     if (idle) {
                         each.getValue().close();
                     }
                     return idle;
                 });
-        asked.forEach((asker, targets) ->
+        targetsByProber.forEach((key, targets) ->
                 probers.computeIfAbsent(
-                                asker,
+                                key,
                                 _ ->
-                                        parts.probers()
+                                        deps.probers()
                                                 .open(
-                                                        asker.from().commands(),
-                                                        asker.from().source(),
-                                                        near,
+                                                        key.from().commands(),
+                                                        key.from().source(),
+                                                        inCloud,
                                                         listener))
                         .watch(targets, targets));
-        proofs.retain(all);
-        distances.retain(all);
+        history.retain(all);
+        latencies.retain(all);
         return this;
     }
 
-    private Behavior<Command> onAnswered(Answered answer) {
-        boolean carried = proofs.of(answer.address(), nowMillis()).health() == Health.CARRIES;
-        proofs.answered(answer.address(), nowMillis());
+    private Behavior<Command> onAnswered(ProbeAnswered answer) {
+        boolean wasHealthy = history.of(answer.address(), nowMillis()).health() == Health.HEALTHY;
+        history.answered(answer.address(), nowMillis());
         // An overloaded host inflates all round-trip times, and a node without services does not
         // need a quick latency update.
-        if (!parts.busy().getAsBoolean()
-                && distances.answered(answer.address(), answer.millis(), nowMillis())
-                && parts.board().serving().around() != null) {
+        if (!deps.busy().getAsBoolean()
+                && latencies.answered(answer.address(), answer.millis(), nowMillis())
+                && deps.statusRegistry().serviceState().locality() != null) {
             probers.values()
-                    .forEach(prober -> prober.doubt(new TreeSet<>(Set.of(answer.address()))));
+                    .forEach(prober -> prober.probeFast(new TreeSet<>(Set.of(answer.address()))));
         }
-        tellOfConnector(answer.address(), true);
-        if (!carried && plan != null && plan.peers().size() <= FEW) {
+        reportConnector(answer.address(), true);
+        if (!wasHealthy && plan != null && plan.peers().size() <= IMMEDIATE_MAX_PEERS) {
             return onTick();
         }
-        if (!carried
+        if (!wasHealthy
                 && plan != null
-                && plan.peers().size() <= MANY
-                && !timers.isTimerActive(SOON)) {
-            timers.startSingleTimer(SOON, new Tick(), SOON);
+                && plan.peers().size() <= FAST_RECOVERY_MAX_PEERS
+                && !timers.isTimerActive(RECOVERY_DELAY)) {
+            timers.startSingleTimer(RECOVERY_DELAY, new Tick(), RECOVERY_DELAY);
         }
         return this;
     }
 
-    private Behavior<Command> onMissed(Missed miss) {
-        proofs.missed(miss.address(), nowMillis());
-        tellOfConnector(miss.address(), false);
+    private Behavior<Command> onMissed(ProbeMissed miss) {
+        history.missed(miss.address(), nowMillis());
+        reportConnector(miss.address(), false);
         return this;
     }
 
-    private void tellOfConnector(IpAddress asked, boolean answered) {
-        var connector = connectors.get(asked);
+    private void reportConnector(IpAddress target, boolean answered) {
+        var connector = connectors.get(target);
         if (connector != null) {
-            parts.core().accept(new NodeInput.ForwardingProbed(connector, answered));
+            deps.core().accept(new NodeInput.ForwardingProbed(connector, answered));
         }
-        if (plan == null || plan.cloud().connector().isEmpty()) {
+        if (plan == null || plan.cloud().connectorAddresses().isEmpty()) {
             return;
         }
-        var silent =
-                new NodeInput.ConnectorSilent(
-                        plan.cloud().connector().stream()
+        var report =
+                new NodeInput.ConnectorUnresponsive(
+                        plan.cloud().connectorAddresses().stream()
                                 .filter(address ->
-                                        proofs.of(address, nowMillis()).health() == Health.DEAD)
+                                        history.of(address, nowMillis()).health() == Health.DOWN)
                                 .collect(Collectors.toSet()));
-        if (!silent.equals(told)) {
-            told = silent;
-            parts.core().accept(silent);
+        if (!report.equals(lastConnectorReport)) {
+            lastConnectorReport = report;
+            deps.core().accept(report);
         }
     }
 
-    private Behavior<Command> onFound(Found found) {
-        found.taken().run();
+    private Behavior<Command> onTaskFinished(TaskFinished finished) {
+        finished.callback().run();
         return this;
     }
 
     /**
      * Repeats all diagnoses after a firewall change, which may have blocked or unblocked traffic.
      */
-    private Behavior<Command> onBarred() {
-        reasons.doubt();
-        sizes.doubt(nowMillis());
-        connections.doubt(nowMillis());
+    private Behavior<Command> onFirewallChanged() {
+        diagnoses.invalidate();
+        pathMtus.invalidate(nowMillis());
+        tcpUdpProbe.invalidate(nowMillis());
         return this;
     }
 
-    /**
-     * Rechecks TCP to all peers, because the notification does not identify the destination.
-     */
-    private Behavior<Command> onRepeated() {
-        connections.doubt(nowMillis());
+    /** Rechecks TCP to all peers, because the notification does not identify the destination. */
+    private Behavior<Command> onSynRetransmitted() {
+        tcpUdpProbe.invalidate(nowMillis());
         return this;
     }
 
     private Behavior<Command> onTick() {
-        parts.board().heartbeats().beat("health");
+        deps.statusRegistry().heartbeats().beat("health");
         var current = plan;
         if (current == null) {
             return this;
         }
-        if (!slowed.equals(parts.board().slowed().peers())) {
-            slowed = parts.board().slowed().peers();
-            onKeep(new Keep(current));
+        if (!throttled.equals(deps.statusRegistry().throttled().peers())) {
+            throttled = deps.statusRegistry().throttled().peers();
+            onPlanApplied(new PlanApplied(current));
         }
-        var paths = parts.board().paths().peers();
-        hurryWhereWaysAreNew(paths);
+        var paths = deps.statusRegistry().paths().peers();
+        probeFasterOnPathChange(paths);
         var healths = new TreeMap<String, PeerHealth>();
         for (var peer : current.peers().values()) {
             var path = paths.get(peer.name());
             var health =
-                    slowed.contains(peer.address())
+                    throttled.contains(peer.address())
                                     && path != null
                                     && path.state() == PeerPath.State.UP
-                            ? HealthEvaluator.ofFlooder(peer)
-                            : verdicts.of(current, peer, path);
+                            ? HealthEvaluator.ofFloodingPeer(peer)
+                            : evaluator.of(current, peer, path);
             if (path != null
-                    && (health.health() == Health.CARRIES || sizes.ofPods(peer.name()) != null)) {
-                trySize(current, peer, path);
+                    && (health.health() == Health.HEALTHY
+                            || pathMtus.podFault(peer.name()) != null)) {
+                requestMtuSearch(current, peer, path);
             }
             healths.put(peer.name(), health);
-            parts.board().flights().see(health);
+            deps.statusRegistry().flightRecorder().observe(health);
         }
-        sizes.retain(healths.keySet());
-        tryConnections(current);
-        searchReasons(current);
-        searches.endRound(healths.size());
-        parts.board().leave(new StatusRegistry.Tunnels(healths));
-        tellOfPeers(current, healths);
-        var proven = new NodeInput.RelaysProven(HealthEvaluator.ofRelays(current, paths, healths));
-        if (!proven.equals(relays)) {
-            relays = proven;
-            parts.core().accept(proven);
+        pathMtus.retain(healths.keySet());
+        requestTcpUdpCheck(current);
+        requestDiagnosis(current);
+        tasks.endRound(healths.size());
+        deps.statusRegistry().publish(new StatusRegistry.Tunnels(healths));
+        reportPeers(current, healths);
+        var verified =
+                new NodeInput.RelaysVerified(
+                        HealthEvaluator.verifiedRelays(current, paths, healths));
+        if (!verified.equals(lastRelayReport)) {
+            lastRelayReport = verified;
+            deps.core().accept(verified);
         }
         return this;
     }
 
-    private void tellOfPeers(Plan current, Map<String, PeerHealth> healths) {
-        var now = new HashMap<Subject, FlapDamping.Probed>();
+    private void reportPeers(Plan current, Map<String, PeerHealth> healths) {
+        var now = new HashMap<Subject, FlapDamping.ProbeResult>();
         for (var peer : current.peers().values()) {
             now.put(
                     peer.peer(),
-                    new FlapDamping.Probed(
+                    new FlapDamping.ProbeResult(
                             Objects.requireNonNull(healths.get(peer.name())).health(),
-                            distances.of(ways.of(current, peer).getFirst().target())));
+                            latencies.of(probeTargets.of(current, peer).getFirst().target())));
         }
-        if (!now.equals(probed)) {
-            probed = now;
-            parts.core().accept(new NodeInput.Probed(now));
+        if (!now.equals(lastPeerReport)) {
+            lastPeerReport = now;
+            deps.core().accept(new NodeInput.PeersProbed(now));
         }
     }
 
     /**
-     * Increases the probe rate when any path has changed, so that a recovery is reported as quickly as a failure.
+     * Increases the probe rate when any path has changed, so that a recovery is reported as quickly
+     * as a failure.
      */
-    private void hurryWhereWaysAreNew(Map<String, PeerPath> paths) {
+    private void probeFasterOnPathChange(Map<String, PeerPath> paths) {
         var now = new HashMap<String, Long>();
         paths.forEach((peer, path) -> now.put(peer, path.sinceMillis()));
-        if (!now.equals(since)) {
-            since = now;
-            parts.hurry().run();
+        if (!now.equals(pathSince)) {
+            pathSince = now;
+            deps.probeFaster().run();
         }
     }
 
-    private void searchReasons(Plan current) {
-        var due = reasons.endRound(nowMillis());
+    private void requestDiagnosis(Plan current) {
+        var due = diagnoses.endRound(nowMillis());
         if (!due.isEmpty()) {
-            searches.want(
+            tasks.request(
                     true,
                     DiagnosisQueue.NEVER,
                     () -> {
-                        reasons.searching(due, nowMillis());
-                        return () -> diagnosis.of(due, current);
+                        diagnoses.markStarted(due, nowMillis());
+                        return () -> diagnoser.of(due, current);
                     },
-                    this::found);
+                    this::storeFaults);
         }
     }
 
     /**
-     * Stores diagnosed faults. A fault on this host also triggers a drift check, because the cause may be a change to managed state that the kernel did not report.
+     * Stores diagnosed faults. A fault on this host also triggers a drift check, because the cause
+     * may be a change to managed state that the kernel did not report.
      */
-    private void found(Map<String, Fault> faults) {
-        reasons.found(faults);
+    private void storeFaults(Map<String, Fault> faults) {
+        diagnoses.storeFaults(faults);
         if (faults.values().stream()
                 .anyMatch(each -> each.step() == Step.NODE || each.step() == Step.ROUTE)) {
-            parts.core().accept(new NodeInput.MachineDoubted());
+            deps.core().accept(new NodeInput.DriftSuspected());
         }
     }
 
-    /**
-     * Requests a TCP and UDP check for the peers that respond to pings from the pod network.
-     */
-    private void tryConnections(Plan current) {
+    /** Requests a TCP and UDP check for the peers that respond to pings from the pod network. */
+    private void requestTcpUdpCheck(Plan current) {
         var pinged = new TreeSet<IpAddress>();
         for (var peer : current.peers().values()) {
-            for (var way : ways.of(current, peer)) {
-                if (ways.isOfPods(way)
-                        && proofs.of(way.target(), nowMillis()).health() == Health.CARRIES) {
-                    pinged.add(way.target());
+            for (var probeTarget : probeTargets.of(current, peer)) {
+                if (probeTargets.isFromPod(probeTarget)
+                        && history.of(probeTarget.target(), nowMillis()).health()
+                                == Health.HEALTHY) {
+                    pinged.add(probeTarget.target());
                 }
             }
         }
-        var due = connections.due(pinged, nowMillis());
+        var due = tcpUdpProbe.due(pinged, nowMillis());
         if (!due.isEmpty()) {
-            searches.want(
-                    connections.isUrgent(due.getFirst()),
-                    connections.triedAt(due.getFirst()),
-                    () -> () -> TcpUdpProbe.unanswered(parts.pod(), due),
-                    unanswered -> connections.found(due, unanswered, nowMillis()));
+            tasks.request(
+                    tcpUdpProbe.isUrgent(due.getFirst()),
+                    tcpUdpProbe.checkedAt(due.getFirst()),
+                    () -> () -> TcpUdpProbe.unanswered(deps.pod(), due),
+                    unanswered -> tcpUdpProbe.storeResults(due, unanswered, nowMillis()));
         }
     }
 
-    /**
-     * Requests a path MTU measurement for the tunnel to a peer, if a measurement is due.
-     */
-    private void trySize(Plan current, PeerPlan peer, PeerPath path) {
-        if (sizes.isDue(path, nowMillis())) {
-            searches.want(
+    /** Requests a path MTU measurement for the tunnel to a peer, if a measurement is due. */
+    private void requestMtuSearch(Plan current, PeerPlan peer, PeerPath path) {
+        if (pathMtus.isDue(path, nowMillis())) {
+            tasks.request(
                     false,
-                    sizes.triedAt(path),
+                    pathMtus.measuredAt(path),
                     () -> {
-                        sizes.trying(path, nowMillis());
-                        var ofPods =
-                                ways.of(current, peer).stream().filter(ways::isOfPods).toList();
-                        return () -> PmtuSearch.of(ways.ofNodes(current, peer), ofPods);
+                        pathMtus.markStarted(path, nowMillis());
+                        var podTargets =
+                                probeTargets.of(current, peer).stream()
+                                        .filter(probeTargets::isFromPod)
+                                        .toList();
+                        return () ->
+                                PmtuSearch.of(probeTargets.betweenNodes(current, peer), podTargets);
                     },
-                    found -> {
-                        if (sizes.found(path, found, nowMillis())) {
-                            parts.core()
+                    mtus -> {
+                        if (pathMtus.store(path, mtus, nowMillis())) {
+                            deps.core()
                                     .accept(
-                                            new NodeInput.PathLimited(
-                                                    peer.address(), found.tunnel()));
+                                            new NodeInput.PathMtuMeasured(
+                                                    peer.address(), mtus.tunnel()));
                         }
                     });
         }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.node.health.PmtuSearch.Found;
+import io.selvedge.node.health.PmtuSearch.Result;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
@@ -12,116 +12,117 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the measured path MTU to each peer and schedules new measurements. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Stores the measured path MTU to each peer and schedules new measurements. Not thread-safe. Times
+ * are milliseconds on a monotonic clock.
  */
 final class PathMtus {
-    /**
-     * The interval between two MTU measurements on one path.
-     */
-    private static final long AGAIN_MILLIS = 60_000;
+    /** The interval between two MTU measurements on one path. */
+    private static final long INTERVAL_MILLIS = 60_000;
+
+    /** The delay before an inconclusive MTU measurement is repeated. */
+    private static final long RETRY_MILLIS = 20_000;
 
     /**
-     * The delay before an inconclusive MTU measurement is repeated.
+     * The delay before MTUs are measured again after a firewall change. By then small probes have
+     * shown whether the path is down, which must be diagnosed first.
      */
-    private static final long SOON_MILLIS = 20_000;
+    private static final long RECHECK_MILLIS = 5_000;
 
-    /**
-     * The delay before MTUs are measured again after a firewall change. By then small probes have shown whether the path is down, which must be diagnosed first.
-     */
-    private static final long DOUBTED_MILLIS = 5_000;
+    private static final Result UNRESTRICTED = new Result(0, 0);
 
-    private static final Found FULL = new Found(0, 0);
-
-    private final Map<String, Size> sizes = new HashMap<>();
+    private final Map<String, Measurement> measurements = new HashMap<>();
 
     /**
      * The MTU measurement for one peer.
-     * @param pathSince the time at which the measured path was selected; a new path needs a new measurement
+     *
+     * @param pathSince the time at which the measured path was selected; a new path needs a new
+     *     measurement
      * @param at the time of the measurement
      */
-    private record Size(Found found, long path, long at) {}
+    private record Measurement(Result result, long pathSince, long at) {}
 
     void retain(Set<String> peers) {
-        sizes.keySet().retainAll(peers);
+        measurements.keySet().retainAll(peers);
     }
 
     /**
-     * Returns whether the path's MTU should be measured now. Relayed paths are not measured, because the MTUs of both ends' tunnels to the relay apply.
+     * Returns whether the path's MTU should be measured now. Relayed paths are not measured,
+     * because the MTUs of both ends' tunnels to the relay apply.
      */
     boolean isDue(PeerPath path, long now) {
-        var known = sizes.get(path.peer());
-        return path.way() != PeerPath.Way.RELAY
+        var known = measurements.get(path.peer());
+        return path.type() != PeerPath.PathType.RELAY
                 && (known == null
-                        || known.path() != path.sinceMillis()
-                        || now - known.at() > AGAIN_MILLIS);
+                        || known.pathSince() != path.sinceMillis()
+                        || now - known.at() > INTERVAL_MILLIS);
     }
 
     /**
-     * Returns the time of the last measurement for the path's peer, or {@link DiagnosisQueue#NEVER}.
+     * Returns the time of the last measurement for the path's peer, or {@link
+     * DiagnosisQueue#NEVER}.
      */
-    long triedAt(PeerPath path) {
-        var known = sizes.get(path.peer());
+    long measuredAt(PeerPath path) {
+        var known = measurements.get(path.peer());
         return known == null ? DiagnosisQueue.NEVER : known.at();
     }
 
-    /**
-     * Records the start of a measurement, which may not produce a result.
-     */
-    void trying(PeerPath path, long now) {
-        long soon = now - AGAIN_MILLIS + SOON_MILLIS;
-        sizes.put(path.peer(), new Size(resultFor(path.peer()), path.sinceMillis(), soon));
+    /** Records the start of a measurement, which may not produce a result. */
+    void markStarted(PeerPath path, long now) {
+        long backdated = now - INTERVAL_MILLIS + RETRY_MILLIS;
+        measurements.put(
+                path.peer(),
+                new Measurement(resultFor(path.peer()), path.sinceMillis(), backdated));
     }
 
-    /**
-     * Schedules new measurements for all peers after a change that may block large packets.
-     */
-    void doubt(long now) {
-        long soon = now - AGAIN_MILLIS + DOUBTED_MILLIS;
-        sizes.replaceAll(
-                (_, known) -> new Size(known.found(), known.path(), Math.min(known.at(), soon)));
+    /** Schedules new measurements for all peers after a change that may block large packets. */
+    void invalidate(long now) {
+        long backdated = now - INTERVAL_MILLIS + RECHECK_MILLIS;
+        measurements.replaceAll((_, known) ->
+                new Measurement(
+                        known.result(), known.pathSince(), Math.min(known.at(), backdated)));
     }
 
-    /**
-     * Stores a measurement and returns whether the tunnel's MTU has changed.
-     */
-    boolean found(PeerPath path, Found found, long now) {
-        if (found.tunnel() == PmtuSearch.NONE) {
+    /** Stores a measurement and returns whether the tunnel's MTU has changed. */
+    boolean store(PeerPath path, Result result, long now) {
+        if (result.tunnel() == PmtuSearch.NONE) {
             return false; // The path failed during the measurement.
         }
-        boolean another = found.tunnel() != resultFor(path.peer()).tunnel();
-        long at = found.pods() == 0 ? now : now - AGAIN_MILLIS + SOON_MILLIS;
-        sizes.put(path.peer(), new Size(found, path.sinceMillis(), at));
-        return another;
+        boolean changed = result.tunnel() != resultFor(path.peer()).tunnel();
+        long at = result.pods() == 0 ? now : now - INTERVAL_MILLIS + RETRY_MILLIS;
+        measurements.put(path.peer(), new Measurement(result, path.sinceMillis(), at));
+        return changed;
     }
 
-    private Found resultFor(String peer) {
-        var known = sizes.get(peer);
-        return known == null ? FULL : known.found();
+    private Result resultFor(String peer) {
+        var known = measurements.get(peer);
+        return known == null ? UNRESTRICTED : known.result();
     }
 
     /**
-     * Returns a fault if pods lose large packets that the tunnel itself delivers, which MSS clamping cannot fix. Otherwise returns null.
+     * Returns a fault if pods lose large packets that the tunnel itself delivers, which MSS
+     * clamping cannot fix. Otherwise returns null.
      */
-    @Nullable Fault ofPods(String peer) {
+    @Nullable Fault podFault(String peer) {
         int mtu = resultFor(peer).pods();
         return mtu == 0
                 ? null
                 : new Fault(
                         Step.MTU,
-                        ("pod packets larger than %d bytes are lost although the" + " tunnel supports that size; check the firewalls on this" + " host and on the peer's host")
+                        ("pod packets larger than %d bytes are lost although the"
+                                        + " tunnel supports that size; check the firewalls on this"
+                                        + " host and on the peer's host")
                                 .formatted(mtu));
     }
 
-    /**
-     * Returns a fault if the path MTU is lower than the tunnel device's MTU, otherwise null.
-     */
-    @Nullable Fault fault(String peer) {
+    /** Returns a fault if the path MTU is lower than the tunnel device's MTU, otherwise null. */
+    @Nullable Fault tunnelFault(String peer) {
         int mtu = resultFor(peer).tunnel();
         return mtu == 0
                 ? null
                 : new Fault(
                         Step.MTU,
-                        ("the path MTU is only %d bytes; this host rejects larger" + " packets and clamps the TCP MSS")
+                        ("the path MTU is only %d bytes; this host rejects larger"
+                                        + " packets and clamps the TCP MSS")
                                 .formatted(mtu));
     }
 }

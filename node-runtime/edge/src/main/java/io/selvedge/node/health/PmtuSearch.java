@@ -10,30 +10,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two seconds for each size that gets no reply.
+ * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two seconds for each
+ * size that gets no reply.
  */
 final class PmtuSearch {
-    /**
-     * The result if even the smallest packet is lost, so that the MTU cannot be measured.
-     */
+    /** The result if even the smallest packet is lost, so that the MTU cannot be measured. */
     static final int NONE = -1;
 
-    /**
-     * The MTU of the tunnel devices, which is the largest size that is tested.
-     */
-    private static final int FULL = HostConfig.TUNNEL_MTU;
+    /** The MTU of the tunnel devices, which is the largest size that is tested. */
+    private static final int FULL_SIZE = HostConfig.TUNNEL_MTU;
 
     private static final int[] SIZES = {576, 800, 1_000, 1_100, 1_200, 1_240, 1_280, 1_320, 1_360};
 
-    /**
-     * The combined size of the IPv4 and ICMP headers, in bytes.
-     */
+    /** The combined size of the IPv4 and ICMP headers, in bytes. */
     private static final int HEADERS = 28;
 
     private static final int HEADERS_V6 = 48;
 
     /**
-     * The timeout for an echo reply. It allows for full-size packets taking longer than small packets on a slow link.
+     * The timeout for an echo reply. It allows for full-size packets taking longer than small
+     * packets on a slow link.
      */
     private static final String TIMEOUT_MILLIS = "1000";
 
@@ -41,40 +37,45 @@ final class PmtuSearch {
 
     /**
      * The largest packet sizes that pass, in bytes. A value of 0 means that full-size packets pass.
+     *
      * @param tunnel the size between the two nodes themselves
-     * @param pods the size between the pod networks, measured only if the tunnel passes full-size packets
+     * @param pods the size between the pod networks, measured only if the tunnel passes full-size
+     *     packets
      */
-    record Found(int tunnel, int pods) {}
+    record Result(int tunnel, int pods) {}
 
     @FunctionalInterface
-    private interface Trial {
+    private interface SizeTest {
         boolean passes(int size) throws IOException;
     }
 
     /**
      * Measures the MTU between two nodes and then between their pod networks.
-     * @param nodes the two fabric addresses; tested without fragmentation over the route of path probes, which ignores any MTU set on the other routes
-     * @param podTargets the pod addresses; tested with fragmentation allowed, because fragmented packets are not lost
+     *
+     * @param nodes the two fabric addresses; tested without fragmentation over the route of path
+     *     probes, which ignores any MTU set on the other routes
+     * @param podTargets the pod addresses; tested with fragmentation allowed, because fragmented
+     *     packets are not lost
      */
-    static Found of(ProbeTarget nodes, List<ProbeTarget> ofPods) throws IOException {
-        var whole = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
-        int tunnel = largest(size -> passes(nodes, size, whole));
-        for (var way : tunnel == 0 ? ofPods : List.<ProbeTarget>of()) {
-            int pods = largest(size -> passes(way, size, List.of("--retry=1")));
+    static Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
+        var noFragment = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
+        int tunnel = largest(size -> passes(nodes, size, noFragment));
+        for (var probeTarget : tunnel == 0 ? podTargets : List.<ProbeTarget>of()) {
+            int pods = largest(size -> passes(probeTarget, size, List.of("--retry=1")));
             // This result is only reported and not used for clamping, so confirm it with one more
             // attempt.
-            if (pods > 0 && !passes(way, FULL, List.of("--retry=2"))) {
-                return new Found(0, pods);
+            if (pods > 0 && !passes(probeTarget, FULL_SIZE, List.of("--retry=2"))) {
+                return new Result(0, pods);
             }
         }
-        return new Found(tunnel, 0);
+        return new Result(tunnel, 0);
     }
 
-    private static int largest(Trial trial) throws IOException {
-        if (trial.passes(FULL)) {
+    private static int largest(SizeTest test) throws IOException {
+        if (test.passes(FULL_SIZE)) {
             return 0;
         }
-        if (!trial.passes(SIZES[0])) {
+        if (!test.passes(SIZES[0])) {
             return NONE;
         }
         int largest = SIZES[0];
@@ -82,7 +83,7 @@ final class PmtuSearch {
         int high = SIZES.length - 1;
         while (low <= high) {
             int middle = (low + high) / 2;
-            if (trial.passes(SIZES[middle])) {
+            if (test.passes(SIZES[middle])) {
                 largest = SIZES[middle];
                 low = middle + 1;
             } else {
@@ -90,10 +91,11 @@ final class PmtuSearch {
             }
         }
         // The path may have recovered for all packet sizes in the meantime.
-        return trial.passes(FULL) ? 0 : largest;
+        return test.passes(FULL_SIZE) ? 0 : largest;
     }
 
-    private static boolean passes(ProbeTarget way, int size, List<String> how) throws IOException {
+    private static boolean passes(ProbeTarget probeTarget, int size, List<String> options)
+            throws IOException {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -101,10 +103,14 @@ final class PmtuSearch {
                                 "--quiet",
                                 "--timeout=" + TIMEOUT_MILLIS,
                                 "--backoff=1",
-                                "--size=" + (size - (way.target().isV6() ? HEADERS_V6 : HEADERS)),
-                                "--src=" + way.from().source()));
-        command.addAll(how);
-        command.add(way.target().toString());
-        return way.from().commands().attempt(Map.of(), "", command).exit() == 0;
+                                "--size="
+                                        + (size
+                                                - (probeTarget.target().isV6()
+                                                        ? HEADERS_V6
+                                                        : HEADERS)),
+                                "--src=" + probeTarget.from().source()));
+        command.addAll(options);
+        command.add(probeTarget.target().toString());
+        return probeTarget.from().commands().attempt(Map.of(), "", command).exit() == 0;
     }
 }

@@ -5,11 +5,9 @@ package io.selvedge.node.health;
 import io.selvedge.driver.nft.PacketTrace.Flow;
 import io.selvedge.model.IpAddress;
 
-/**
- * The source and destination of the health probes that verify the path to a peer.
- */
+/** The source and destination of the health probes that verify the path to a peer. */
 record ProbeTarget(ProbeSource from, IpAddress target) {
-    Flow there() {
+    Flow outbound() {
         return new Flow(from.source(), target);
     }
 }

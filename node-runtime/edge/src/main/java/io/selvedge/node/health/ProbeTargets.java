@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpResource.ProbePod;
@@ -17,82 +17,90 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes and caches the source and destination addresses of the health probes for each peer. Not thread-safe.
+ * Computes and caches the source and destination addresses of the health probes for each peer. Not
+ * thread-safe.
  */
 final class ProbeTargets {
-    private final Commands host;
-    private final Commands pod;
-    private final Map<Subject, List<ProbeTarget>> known = new HashMap<>();
-    private @Nullable Plan knownOf;
+    private final CommandRunner host;
+    private final CommandRunner pod;
+    private final Map<Subject, List<ProbeTarget>> cache = new HashMap<>();
+    private @Nullable Plan cachedPlan;
 
     /**
      * Creates an instance with an empty cache.
+     *
      * @param host runs programs on the node
      * @param pod runs programs in the probe pod
      */
-    ProbeTargets(Commands host, Commands pod) {
+    ProbeTargets(CommandRunner host, CommandRunner pod) {
         this.host = host;
         this.pod = pod;
     }
 
     /**
-     * Returns the probe targets for a peer: one pod-to-pod target for each IP family that both ends have, or a node-to-node target if there is none.
+     * Returns the probe targets for a peer: one pod-to-pod target for each IP family that both ends
+     * have, or a node-to-node target if there is none.
      */
     @SuppressWarnings(
             "ReferenceEquality") // called thousands of times per second; plans rarely change
     List<ProbeTarget> of(Plan plan, PeerPlan peer) {
-        if (plan != knownOf) {
-            knownOf = plan;
-            known.clear();
+        if (plan != cachedPlan) {
+            cachedPlan = plan;
+            cache.clear();
         }
-        return known.computeIfAbsent(peer.peer(), _ -> find(plan, peer));
+        return cache.computeIfAbsent(peer.peer(), _ -> find(plan, peer));
     }
 
     private List<ProbeTarget> find(Plan plan, PeerPlan peer) {
-        var ways = new ArrayList<ProbeTarget>();
-        for (var there : peer.pods()) {
+        var targets = new ArrayList<ProbeTarget>();
+        for (var remote : peer.pods()) {
             plan.cloud().gateways().stream()
-                    .filter(own -> own.isV6() == there.isV6())
-                    .forEach(own -> ways.add(new ProbeTarget(new ProbeSource(own, host), there)));
+                    .filter(own -> own.isV6() == remote.isV6())
+                    .forEach(own ->
+                            targets.add(new ProbeTarget(new ProbeSource(own, host), remote)));
             ownPods(plan)
-                    .filter(own -> own.isV6() == there.isV6())
+                    .filter(own -> own.isV6() == remote.isV6())
                     .findFirst()
-                    .ifPresent(own -> ways.add(new ProbeTarget(new ProbeSource(own, pod), there)));
+                    .ifPresent(
+                            own -> targets.add(new ProbeTarget(new ProbeSource(own, pod), remote)));
         }
-        return ways.isEmpty() ? List.of(ofNodes(plan, peer)) : List.copyOf(ways);
+        return targets.isEmpty() ? List.of(betweenNodes(plan, peer)) : List.copyOf(targets);
     }
 
     /**
-     * Returns the probe target between the fabric addresses of this node and the peer. May be called from any thread.
+     * Returns the probe target between the fabric addresses of this node and the peer. May be
+     * called from any thread.
      */
-    ProbeTarget ofNodes(Plan plan, PeerPlan peer) {
-        var own = Objects.requireNonNull(plan.ownAddress(), "the plan has peers but no fabric address for this node");
+    ProbeTarget betweenNodes(Plan plan, PeerPlan peer) {
+        var own =
+                Objects.requireNonNull(
+                        plan.ownAddress(),
+                        "the plan has peers but no fabric address for this node");
         return new ProbeTarget(new ProbeSource(own, host), peer.address());
     }
 
     /**
-     * On a node with several connectors, returns the pod address that is probed behind each connector, mapped to that connector's fabric address.
+     * On a node with several connectors, returns the pod address that is probed behind each
+     * connector, mapped to that connector's fabric address.
      */
-    Map<IpAddress, IpAddress> behindConnectors(Plan plan) {
-        var behind = new HashMap<IpAddress, IpAddress>();
+    Map<IpAddress, IpAddress> connectorsByTarget(Plan plan) {
+        var byPodAddress = new HashMap<IpAddress, IpAddress>();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (peer.kind() == PeerPlan.Kind.CONNECTOR
                     && connection != null
                     && connection.initiator()
                     && connection.transit() != null
-                    && isOfPods(of(plan, peer).getFirst())) {
-                behind.put(of(plan, peer).getFirst().target(), peer.address());
+                    && isFromPod(of(plan, peer).getFirst())) {
+                byPodAddress.put(of(plan, peer).getFirst().target(), peer.address());
             }
         }
-        return behind;
+        return byPodAddress;
     }
 
-    /**
-     * Returns whether the probes for this target are sent from the probe pod.
-     */
-    boolean isOfPods(ProbeTarget way) {
-        return way.from().commands().equals(pod);
+    /** Returns whether the probes for this target are sent from the probe pod. */
+    boolean isFromPod(ProbeTarget probeTarget) {
+        return probeTarget.from().commands().equals(pod);
     }
 
     private static Stream<IpAddress> ownPods(Plan plan) {
@@ -101,6 +109,6 @@ final class ProbeTargets {
                         planned.resource() instanceof ProbePod(_, var cidrs)
                                 ? cidrs.stream()
                                 : Stream.of())
-                .map(cidr -> Objects.requireNonNull(cidr.probe()));
+                .map(cidr -> Objects.requireNonNull(cidr.probeAddress()));
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
@@ -20,37 +20,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether TCP and UDP reach the peers that respond to ping, because a firewall may treat the protocols differently. The checks use a closed port, so the peer's kernel rejects them immediately, and any response counts as success. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Checks whether TCP and UDP reach the peers that respond to ping, because a firewall may treat the
+ * protocols differently. The checks use a closed port, so the peer's kernel rejects them
+ * immediately, and any response counts as success. Not thread-safe. Times are milliseconds on a
+ * monotonic clock.
  */
 final class TcpUdpProbe {
     /**
-     * The interval between two checks of one peer. Checks run in batches of {@link #BATCH_SIZE}, because a connector has thousands of peers.
+     * The interval between two checks of one peer. Checks run in batches of {@link #BATCH_SIZE},
+     * because a connector has thousands of peers.
      */
-    private static final long AGAIN_MILLIS = 120_000;
+    private static final long INTERVAL_MILLIS = 120_000;
 
-    private static final int AT_ONCE = 16;
-
-    /**
-     * The interval between checks of a peer that has failed repeatedly, so that a fix is noticed soon. This is also the minimum interval between batches.
-     */
-    private static final long SOON_MILLIS = 5_000;
+    private static final int BATCH_SIZE = 16;
 
     /**
-     * The number of consecutive failed checks required to report a fault. A single check can time out on a busy host.
+     * The interval between checks of a peer that has failed repeatedly, so that a fix is noticed
+     * soon. This is also the minimum interval between batches.
      */
-    private static final int NO_CHANCE = 2;
+    private static final long RETRY_MILLIS = 5_000;
 
     /**
-     * The timeout of a check, which allows for one SYN retransmission (RFC 6298).
+     * The number of consecutive failed checks required to report a fault. A single check can time
+     * out on a busy host.
      */
-    private static final int PATIENCE_SECONDS = 2;
+    private static final int FAILURE_THRESHOLD = 2;
 
-    /**
-     * The discard port (RFC 863), on which normally no service listens.
-     */
+    /** The timeout of a check, which allows for one SYN retransmission (RFC 6298). */
+    private static final int TIMEOUT_SECONDS = 2;
+
+    /** The discard port (RFC 863), on which normally no service listens. */
     private static final int PORT = 9;
 
-    private static final String TRY =
+    private static final String SCRIPT =
             """
             echo tried
             for to; do
@@ -65,45 +67,48 @@ final class TcpUdpProbe {
     private static final Pattern ANSWERED =
             Pattern.compile("/dev/(\\w+)/(\\S+)/\\d+: (?:answered|.*Connection refused)");
 
-    private final Map<IpAddress, Tried> tried = new HashMap<>();
-    private long latest = DiagnosisQueue.NEVER;
-    private long doubtedAt = DiagnosisQueue.NEVER;
+    private final Map<IpAddress, CheckResult> results = new HashMap<>();
+    private long lastBatchAt = DiagnosisQueue.NEVER;
+    private long invalidatedAt = DiagnosisQueue.NEVER;
 
     /**
-     * The last check of a peer: the number of consecutive failures, the protocol that failed, and the time of the check.
+     * The last check of a peer: the number of consecutive failures, the protocol that failed, and
+     * the time of the check.
      */
-    private record Tried(int inVain, @Nullable Kind by, long at) {
-        static final Tried NEVER = new Tried(0, null, DiagnosisQueue.NEVER);
+    private record CheckResult(int failures, @Nullable Kind failedProtocol, long at) {
+        static final CheckResult NEVER = new CheckResult(0, null, DiagnosisQueue.NEVER);
 
         boolean isOutdated(long now) {
-            return isDoubtful() || now - at > (inVain == 0 ? AGAIN_MILLIS : SOON_MILLIS);
+            return isUnconfirmed() || now - at > (failures == 0 ? INTERVAL_MILLIS : RETRY_MILLIS);
         }
 
         /**
-         * Returns whether the check has failed but not often enough to report a fault, in which case it is repeated immediately.
+         * Returns whether the check has failed but not often enough to report a fault, in which
+         * case it is repeated immediately.
          */
-        boolean isDoubtful() {
-            return inVain > 0 && inVain < NO_CHANCE;
+        boolean isUnconfirmed() {
+            return failures > 0 && failures < FAILURE_THRESHOLD;
         }
     }
 
     /**
-     * Checks the addresses and returns the first protocol that got no response, for each address that failed. Blocks for up to two seconds. Returns an empty map if the host has no bash(1).
+     * Checks the addresses and returns the first protocol that got no response, for each address
+     * that failed. Blocks for up to two seconds. Returns an empty map if the host has no bash(1).
      */
-    static Map<IpAddress, Kind> unanswered(Commands from, Collection<IpAddress> to)
+    static Map<IpAddress, Kind> unanswered(CommandRunner from, Collection<IpAddress> to)
             throws IOException {
-        var patience = Integer.toString(PATIENCE_SECONDS);
+        var timeout = Integer.toString(TIMEOUT_SECONDS);
         var command =
-                new ArrayList<>(List.of("timeout", patience, "bash", "-c", TRY, "connections"));
+                new ArrayList<>(List.of("timeout", timeout, "bash", "-c", SCRIPT, "connections"));
         to.forEach(address -> command.add(address.toString()));
-        var said = from.attempt(Map.of(), "", command).stdout();
+        var output = from.attempt(Map.of(), "", command).stdout();
         var answered =
-                ANSWERED.matcher(said)
+                ANSWERED.matcher(output)
                         .results()
                         .map(answer -> answer.group(1) + " " + answer.group(2))
                         .collect(Collectors.toSet());
         var unanswered = new HashMap<IpAddress, Kind>();
-        for (var address : said.startsWith("tried") ? to : List.<IpAddress>of()) {
+        for (var address : output.startsWith("tried") ? to : List.<IpAddress>of()) {
             for (var protocol : List.of(Kind.TCP, Kind.UDP)) {
                 if (!answered.contains(EnumNames.lower(protocol) + " " + address)) {
                     unanswered.putIfAbsent(address, protocol);
@@ -114,67 +119,73 @@ final class TcpUdpProbe {
     }
 
     /**
-     * Returns the addresses to check now, among those that respond to ping, and discards the results for all other addresses. Addresses that failed before get priority, so that they do not wait for thousands of other checks.
+     * Returns the addresses to check now, among those that respond to ping, and discards the
+     * results for all other addresses. Addresses that failed before get priority, so that they do
+     * not wait for thousands of other checks.
      */
     List<IpAddress> due(Set<IpAddress> pinged, long now) {
-        tried.keySet().retainAll(pinged);
-        if (now - latest < SOON_MILLIS && tried.values().stream().noneMatch(Tried::isDoubtful)) {
+        results.keySet().retainAll(pinged);
+        if (now - lastBatchAt < RETRY_MILLIS
+                && results.values().stream().noneMatch(CheckResult::isUnconfirmed)) {
             return List.of();
         }
         var due =
                 pinged.stream()
-                        .filter(each -> isOutdated(tried.getOrDefault(each, Tried.NEVER), now))
-                        .sorted(Comparator.comparingLong(this::triedAt))
+                        .filter(each ->
+                                isOutdated(results.getOrDefault(each, CheckResult.NEVER), now))
+                        .sorted(Comparator.comparingLong(this::checkedAt))
                         .toList();
-        var again = due.stream().filter(this::wasInVain).limit(AT_ONCE / 2).toList();
-        var others = due.stream().filter(each -> !again.contains(each));
-        return Stream.concat(again.stream(), others).limit(AT_ONCE).toList();
+        var retries = due.stream().filter(this::hasFailed).limit(BATCH_SIZE / 2).toList();
+        var others = due.stream().filter(each -> !retries.contains(each));
+        return Stream.concat(retries.stream(), others).limit(BATCH_SIZE).toList();
     }
 
-    private boolean isOutdated(Tried last, long now) {
-        return last.isOutdated(now) || last.at() <= doubtedAt;
+    private boolean isOutdated(CheckResult last, long now) {
+        return last.isOutdated(now) || last.at() <= invalidatedAt;
     }
 
     /**
-     * Returns whether the last check of the address failed or was invalidated. An urgent check runs soon even on an overloaded host.
+     * Returns whether the last check of the address failed or was invalidated. An urgent check runs
+     * soon even on an overloaded host.
      */
     boolean isUrgent(IpAddress address) {
-        return triedAt(address) <= doubtedAt || wasInVain(address);
+        return checkedAt(address) <= invalidatedAt || hasFailed(address);
     }
 
-    private boolean wasInVain(IpAddress address) {
-        return tried.getOrDefault(address, Tried.NEVER).inVain() > 0;
+    private boolean hasFailed(IpAddress address) {
+        return results.getOrDefault(address, CheckResult.NEVER).failures() > 0;
     }
 
-    /**
-     * Returns the time of the last check of the address, or {@link DiagnosisQueue#NEVER}.
-     */
-    long triedAt(IpAddress address) {
-        return tried.getOrDefault(address, Tried.NEVER).at();
+    /** Returns the time of the last check of the address, or {@link DiagnosisQueue#NEVER}. */
+    long checkedAt(IpAddress address) {
+        return results.getOrDefault(address, CheckResult.NEVER).at();
     }
 
-    void found(Collection<IpAddress> asked, Map<IpAddress, Kind> unanswered, long now) {
-        latest = now;
-        for (var each : asked) {
-            int before = tried.getOrDefault(each, Tried.NEVER).inVain();
-            var by = unanswered.get(each);
-            tried.put(each, new Tried(by == null ? 0 : before + 1, by, now));
+    void storeResults(Collection<IpAddress> checked, Map<IpAddress, Kind> unanswered, long now) {
+        lastBatchAt = now;
+        for (var each : checked) {
+            int before = results.getOrDefault(each, CheckResult.NEVER).failures();
+            var failedProtocol = unanswered.get(each);
+            results.put(
+                    each,
+                    new CheckResult(failedProtocol == null ? 0 : before + 1, failedProtocol, now));
         }
     }
 
     /**
      * Returns the protocol that has repeatedly failed for the address, or null if there is none.
      */
-    @Nullable Kind lost(IpAddress address) {
-        var last = tried.getOrDefault(address, Tried.NEVER);
-        return last.inVain() < NO_CHANCE ? null : last.by();
+    @Nullable Kind blockedProtocol(IpAddress address) {
+        var last = results.getOrDefault(address, CheckResult.NEVER);
+        return last.failures() < FAILURE_THRESHOLD ? null : last.failedProtocol();
     }
 
     /**
-     * Invalidates all results, so that all addresses are checked again, starting with the oldest result.
+     * Invalidates all results, so that all addresses are checked again, starting with the oldest
+     * result.
      */
-    void doubt(long now) {
-        latest = DiagnosisQueue.NEVER;
-        doubtedAt = now;
+    void invalidate(long now) {
+        lastBatchAt = DiagnosisQueue.NEVER;
+        invalidatedAt = now;
     }
 }

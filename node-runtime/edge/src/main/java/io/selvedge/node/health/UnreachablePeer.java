@@ -6,35 +6,30 @@ import io.selvedge.plan.PeerPlan;
 
 /**
  * A peer with a connectivity problem that needs to be diagnosed.
+ *
  * @param probeTarget the source and destination of the affected health probes
- * @param wasReachable whether a probe to this target was ever answered; if not, the tunnel may still be starting
+ * @param wasReachable whether a probe to this target was ever answered; if not, the tunnel may
+ *     still be starting
  */
-record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget way, boolean fell) {
-    /**
-     * The part of the connectivity to a peer that is failing.
-     */
+record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget probeTarget, boolean wasReachable) {
+    /** The part of the connectivity to a peer that is failing. */
     enum Kind {
         TUNNEL,
-        ANSWERS,
+        PING,
 
-        /**
-         * TCP gets no response although pings are answered.
-         */
+        /** TCP gets no response although pings are answered. */
         TCP,
 
-        /**
-         * UDP gets no response although pings are answered.
-         */
+        /** UDP gets no response although pings are answered. */
         UDP,
 
-        /**
-         * The planned direct path is not established, so traffic uses the relay.
-         */
-        SHORTCUT
+        /** The planned direct path is not established, so traffic uses the relay. */
+        DIRECT_PATH
     }
 
     /**
-     * Returns the key under which the diagnosis is cached. All peers that should initiate a tunnel but have not done so share one key, because this node has the same evidence for all of them.
+     * Returns the key under which the diagnosis is cached. All peers that should initiate a tunnel
+     * but have not done so share one key, because this node has the same evidence for all of them.
      */
     String key() {
         var connection = peer.connection();

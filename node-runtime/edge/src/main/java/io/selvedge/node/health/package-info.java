@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Monitors whether pod traffic reaches each peer, using probes that follow the same route as pod traffic, and diagnoses failures for the operator. This package does not select paths. The entry point is {@link io.selvedge.node.health.HealthActor}.
+ * Monitors whether pod traffic reaches each peer, using probes that follow the same route as pod
+ * traffic, and diagnoses failures for the operator. This package does not select paths. The entry
+ * point is {@link io.selvedge.node.health.HealthActor}.
  */
 @NullMarked
 package io.selvedge.node.health;

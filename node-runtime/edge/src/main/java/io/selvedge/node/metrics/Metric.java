@@ -6,48 +6,66 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The Prometheus metric families of a node, in the order in which they are exposed. The metric name is derived from the constant's name. {@code docs/metrics.md} lists the same help texts.
+ * The Prometheus metric families of a node, in the order in which they are exposed. The metric name
+ * is derived from the constant's name. {@code docs/metrics.md} lists the same help texts.
  */
 enum Metric {
-    HEALTH(Type.GAUGE, "Health of the node: 1 for the current state, 0 for the other states", "health"),
+    HEALTH(
+            Type.GAUGE,
+            "Health of the node: 1 for the current state, 0 for the other states",
+            "health"),
     FAULT(Type.GAUGE, "1 for each component of the node that currently has a fault", "part"),
-    UPTIME_SECONDS(Type.GAUGE, "Uptime of the JVM, the node agent and the Akka cluster member; 0 if not running", "plane"),
+    UPTIME_SECONDS(
+            Type.GAUGE,
+            "Uptime of the JVM, the node agent and the Akka cluster member; 0 if not running",
+            "plane"),
 
     TUNNELS(Type.GAUGE, "Number of tunnels, by state", "state"),
     TUNNELS_BY_PATH(Type.GAUGE, "Number of tunnels, by the path that their packets take", "path"),
     TUNNELS_BY_HEALTH(Type.GAUGE, "Number of tunnels, by health probe result", "health"),
-    TUNNEL_CARRIES(Type.GAUGE, "1 if pod traffic reaches the peer and returns, otherwise 0", "peer"),
-    TUNNEL_PROVEN_TIMESTAMP_SECONDS(
-            Type.GAUGE, "Time of the last successful probe of the peer; absent if there was none", "peer"),
-    UPLINK(
+    TUNNEL_UP(Type.GAUGE, "1 if pod traffic reaches the peer and returns, otherwise 0", "peer"),
+    TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS(
             Type.GAUGE,
-            "1 for each configured uplink, labeled with its state",
-            "device",
-            "state"),
-    UPLINK_USED_BYTES(Type.GAUGE, "Bytes transferred over a metered uplink in the current monthly period", "device"),
+            "Time of the last successful probe of the peer; absent if there was none",
+            "peer"),
+    UPLINK(Type.GAUGE, "1 for each configured uplink, labeled with its state", "device", "state"),
+    UPLINK_USED_BYTES(
+            Type.GAUGE,
+            "Bytes transferred over a metered uplink in the current monthly period",
+            "device"),
     UPLINK_BUDGET_BYTES(Type.GAUGE, "Monthly data budget of a metered uplink, in bytes", "device"),
     PROBES_TOTAL(
-            Type.COUNTER, "Number of path probes and pod-to-pod health probes, by result", "kind", "result"),
+            Type.COUNTER,
+            "Number of path probes and pod-to-pod health probes, by result",
+            "kind",
+            "result"),
 
     FILTER_DROPPED_PACKETS_TOTAL(
             Type.COUNTER, "Number of packets dropped by the firewall, by reason", "reason"),
-    FILTER_DROPPED_BYTES_TOTAL(
-            Type.COUNTER, "Bytes dropped by the firewall, by reason", "reason"),
-    FILTER_STRANGERS_PACKETS_TOTAL(
+    FILTER_DROPPED_BYTES_TOTAL(Type.COUNTER, "Bytes dropped by the firewall, by reason", "reason"),
+    FILTER_DENIED_PACKETS_TOTAL(
             Type.COUNTER,
             "Number of packets dropped because the source may not talk to the destination",
             "from",
             "to"),
     OPERATIONS_TOTAL(
-            Type.COUNTER, "Number of resources added to or removed from the host, by driver", "driver"),
+            Type.COUNTER,
+            "Number of resources added to or removed from the host, by driver",
+            "driver"),
 
     RECORDS(Type.GAUGE, "Number of records stored on the node"),
     RECORDS_BYTES(Type.GAUGE, "Total size of the records stored on the node, in bytes"),
-    GOSSIP_IN_SYNC(Type.GAUGE, "1 if the node has the same records as its gossip neighbors, otherwise 0"),
-    GOSSIP_CLOUD_HEARD(Type.GAUGE, "1 on a cloud node or if a cloud node was recently reachable, otherwise 0"),
-    GOSSIP_DATAGRAMS_TOTAL(Type.COUNTER, "Number of gossip datagrams sent and received", "direction"),
+    GOSSIP_IN_SYNC(
+            Type.GAUGE, "1 if the node has the same records as its gossip neighbors, otherwise 0"),
+    CLOUD_REACHABLE(
+            Type.GAUGE, "1 on a cloud node or if a cloud node was recently reachable, otherwise 0"),
+    GOSSIP_DATAGRAMS_TOTAL(
+            Type.COUNTER, "Number of gossip datagrams sent and received", "direction"),
     GOSSIP_BYTES_TOTAL(Type.COUNTER, "Bytes of gossip datagrams sent and received", "direction"),
-    REFUSALS_TOTAL(Type.COUNTER, "Number of gossip messages and records that were rejected, by reason", "reason"),
+    GOSSIP_REJECTED_TOTAL(
+            Type.COUNTER,
+            "Number of gossip messages and records that were rejected, by reason",
+            "reason"),
 
     DNS_RESPONSES_TOTAL(
             Type.COUNTER,
@@ -66,17 +84,23 @@ enum Metric {
     QUEUE_LENGTH(Type.GAUGE, "Number of items waiting in a queue", "queue"),
     QUEUE_SHED_TOTAL(Type.COUNTER, "Number of items that a queue rejected or evicted", "queue"),
     OUTBOX_OLDEST_TIMESTAMP_SECONDS(
-            Type.GAUGE, "Creation time of the oldest unacknowledged report; absent if there is none"),
+            Type.GAUGE,
+            "Creation time of the oldest unacknowledged report; absent if there is none"),
 
-    CHANGE_TO_KERNEL_SECONDS(Type.HISTOGRAM, "Time from receiving a change until it is applied to the kernel"),
-    CHANGE_TO_CARRIES_SECONDS(
-            Type.HISTOGRAM, "Time from receiving a change on a healthy node until the node is healthy again"),
+    CHANGE_TO_KERNEL_SECONDS(
+            Type.HISTOGRAM, "Time from receiving a change until it is applied to the kernel"),
+    CONVERGENCE_DURATION_SECONDS(
+            Type.HISTOGRAM,
+            "Time from receiving a change on a healthy node until the node is healthy again"),
 
     CERTIFICATE_ISSUED_TIMESTAMP_SECONDS(
-            Type.GAUGE, "Time at which a certificate for the Akka cluster was issued", "certificate"),
+            Type.GAUGE,
+            "Time at which a certificate for the Akka cluster was issued",
+            "certificate"),
     CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS(
             Type.GAUGE,
-            "Expiry time of a certificate for the Akka cluster; tunnels are not" + " affected by its expiry",
+            "Expiry time of a certificate for the Akka cluster; tunnels are not"
+                    + " affected by its expiry",
             "certificate");
 
     private final Type type;
@@ -85,9 +109,7 @@ enum Metric {
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
     private final List<String> labels;
 
-    /**
-     * The Prometheus metric type.
-     */
+    /** The Prometheus metric type. */
     enum Type {
         COUNTER,
         GAUGE,
@@ -117,9 +139,7 @@ enum Metric {
         return labels;
     }
 
-    /**
-     * Returns the name of the metric family.
-     */
+    /** Returns the name of the metric family. */
     @Override
     public String toString() {
         return "selvedge_" + name().toLowerCase(Locale.ROOT);

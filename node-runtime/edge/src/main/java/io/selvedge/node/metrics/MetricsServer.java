@@ -21,18 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process is live) and {@code /readyz} (the node is healthy and its DNS server has started). The server is read-only and serves nothing else, so every local user may access it. Thread-safe.
+ * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process
+ * is live) and {@code /readyz} (the node is healthy and its DNS server has started). The server is
+ * read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
-    private static final String WORDS = "text/plain; charset=utf-8";
+    private static final String TEXT_PLAIN = "text/plain; charset=utf-8";
 
     /**
-     * The maximum number of reasons in a {@code /readyz} response. Further reasons are only counted.
+     * The maximum number of reasons in a {@code /readyz} response. Further reasons are only
+     * counted.
      */
     private static final int REASONS_MAX = 20;
 
-    private final StatusRegistry board;
+    private final StatusRegistry statusRegistry;
     private final Supplier<SortedMap<String, Duration>> hung;
     private final Supplier<NodeMetrics> source;
     private @Nullable NodeMetrics metrics;
@@ -40,63 +43,65 @@ public final class MetricsServer implements AutoCloseable {
 
     /**
      * Creates a server that does not listen on a port yet.
+     *
      * @param hung returns the hung components, each with the time since its last heartbeat
-     * @param source creates the metrics; called on the first request for them, which never comes on most edge nodes
+     * @param source creates the metrics; called on the first request for them, which never comes on
+     *     most edge nodes
      */
     public MetricsServer(
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             Supplier<SortedMap<String, Duration>> hung,
             Supplier<NodeMetrics> source) {
-        this.board = board;
+        this.statusRegistry = statusRegistry;
         this.hung = hung;
         this.source = source;
     }
 
     /**
-     * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an error if the port is in use.
+     * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an
+     * error if the port is in use.
      */
     public synchronized void listen(int port) {
         if (port == 0) {
             return;
         }
         try {
-            server = LineServer.open(port, LineServer.Answers.of(this::answer));
+            server = LineServer.open(port, LineServer.Handler.of(this::answer));
         } catch (IOException taken) {
             LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
         }
     }
 
-    /**
-     * Returns whether a line is an HTTP request line.
-     */
+    /** Returns whether a line is an HTTP request line. */
     public static boolean isRequest(String line) {
         return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
     }
 
-    /**
-     * Returns the complete HTTP response to a request line.
-     */
+    /** Returns the complete HTTP response to a request line. */
     public String answer(String line) {
-        var words = line.split(" ", -1);
-        if (words.length != 3 || !words[0].equals("GET")) {
-            return answer("405 Method Not Allowed\r\nAllow: GET", WORDS, "only GET is supported\n");
+        var message = line.split(" ", -1);
+        if (message.length != 3 || !message[0].equals("GET")) {
+            return answer(
+                    "405 Method Not Allowed\r\nAllow: GET", TEXT_PLAIN, "only GET is supported\n");
         }
-        return switch (words[1].replaceFirst("\\?.*", "")) {
-            case "/metrics" -> answer("200 OK", Exposition.CONTENT_TYPE, metrics());
+        return switch (message[1].replaceFirst("\\?.*", "")) {
+            case "/metrics" -> answer("200 OK", PrometheusWriter.CONTENT_TYPE, metrics());
             case "/healthz" -> answer(hung.get());
-            case "/readyz" -> answer(board.health());
-            default -> answer("404 Not Found", WORDS, "not found; the available paths are /metrics, /healthz and /readyz\n");
+            case "/readyz" -> answer(statusRegistry.health());
+            default ->
+                    answer(
+                            "404 Not Found",
+                            TEXT_PLAIN,
+                            "not found; the available paths are /metrics, /healthz and /readyz\n");
         };
     }
 
-    /**
-     * Returns all metrics in the Prometheus text format, without HTTP headers.
-     */
+    /** Returns all metrics in the Prometheus text format, without HTTP headers. */
     public String metrics() {
-        return made().text();
+        return lazyMetrics().text();
     }
 
-    private synchronized NodeMetrics made() {
+    private synchronized NodeMetrics lazyMetrics() {
         var known = metrics;
         if (known == null) {
             known = source.get();
@@ -105,33 +110,40 @@ public final class MetricsServer implements AutoCloseable {
         return known;
     }
 
-    private static String answer(SortedMap<String, Duration> silent) {
-        return silent.isEmpty()
-                ? answer("200 OK", WORDS, "ok\n")
-                : unavailable("no recent heartbeat from the components " + silent.keySet() + "\n");
+    private static String answer(SortedMap<String, Duration> hungComponents) {
+        return hungComponents.isEmpty()
+                ? answer("200 OK", TEXT_PLAIN, "ok\n")
+                : unavailable(
+                        "no recent heartbeat from the components "
+                                + hungComponents.keySet()
+                                + "\n");
     }
 
     private String answer(Health health) {
-        if (health == Health.CARRIES && board.naming() instanceof DnsServerState.Starting) {
+        if (health == Health.HEALTHY
+                && statusRegistry.dnsState() instanceof DnsServerState.Starting) {
             return unavailable("the tunnels are healthy, but the DNS server has not started yet\n");
         }
-        var word = lower(health);
-        return health == Health.CARRIES
-                ? answer("200 OK", WORDS, word + "\n")
-                : unavailable(word + "\n" + String.join("", reasons()));
+        var label = lower(health);
+        return health == Health.HEALTHY
+                ? answer("200 OK", TEXT_PLAIN, label + "\n")
+                : unavailable(label + "\n" + String.join("", reasons()));
     }
 
     private List<String> reasons() {
         var reasons = new ArrayList<String>();
-        var machine = board.machine();
-        if (machine.plan() == null) {
+        var host = statusRegistry.host();
+        if (host.plan() == null) {
             reasons.add("no plan has been applied to the host yet\n");
-        } else if (!machine.clean()) {
+        } else if (!host.fullyApplied()) {
             reasons.add("the plan is only partly applied to the host\n");
         }
-        board.faults().standing().forEach((part, words) -> reasons.add(part + ": " + words + "\n"));
-        board.tunnels().health().values().stream()
-                .filter(tunnel -> tunnel.health() != Health.CARRIES)
+        statusRegistry
+                .faults()
+                .active()
+                .forEach((part, message) -> reasons.add(part + ": " + message + "\n"));
+        statusRegistry.tunnels().health().values().stream()
+                .filter(tunnel -> tunnel.health() != Health.HEALTHY)
                 .map(MetricsServer::reason)
                 .forEach(reasons::add);
         int more = reasons.size() - REASONS_MAX;
@@ -148,7 +160,7 @@ public final class MetricsServer implements AutoCloseable {
                 .formatted(
                         tunnel.peer(),
                         lower(tunnel.health()),
-                        fault == null ? "" : ", " + fault.words());
+                        fault == null ? "" : ", " + fault.message());
     }
 
     @Override
@@ -158,8 +170,8 @@ public final class MetricsServer implements AutoCloseable {
         }
     }
 
-    private static String unavailable(String why) {
-        return answer("503 Service Unavailable", WORDS, why);
+    private static String unavailable(String body) {
+        return answer("503 Service Unavailable", TEXT_PLAIN, body);
     }
 
     private static String answer(String status, String type, String body) {

@@ -3,24 +3,24 @@
 package io.selvedge.node.metrics;
 
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.dns.resolve.DnsCounts;
-import io.selvedge.dns.resolve.Origin;
-import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.resolve.DnsCounters;
+import io.selvedge.dns.resolve.ResponseOrigin;
+import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.NameServers;
-import io.selvedge.driver.nft.Drops;
+import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.DnsServerState;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.paths.Health;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,92 +37,97 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renders a node's Prometheus metrics from the snapshots in the status registry, without waiting for any actor. Only the firewall counters require running an external program. Values that cannot be read are omitted. Thread-safe.
- * @param uptimes returns the uptimes of the JVM, the node agent and the Akka cluster member, by name
+ * Renders a node's Prometheus metrics from the snapshots in the status registry, without waiting
+ * for any actor. Only the firewall counters require running an external program. Values that cannot
+ * be read are omitted. Thread-safe.
+ *
+ * @param uptimes returns the uptimes of the JVM, the node agent and the Akka cluster member, by
+ *     name
  */
 public record NodeMetrics(
-        StatusRegistry board,
+        StatusRegistry statusRegistry,
         OperationLedger ledger,
         ProbeCounts probes,
-        Drops drops,
-        CertificateAges certificates,
+        DropCounters drops,
+        CertificateDates certificates,
         Supplier<SortedMap<String, Duration>> uptimes) {
     private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
     private static final NftCounter NONE = new NftCounter(0, 0);
 
     /**
-     * The source and destination of denied packets, each as a node name if known and as a prefix otherwise.
+     * The source and destination of denied packets, each as a node name if known and as a prefix
+     * otherwise.
      */
-    private record Ends(String from, String to) {}
+    private record SourceDestination(String from, String to) {}
 
-    /**
-     * Returns all metrics in the Prometheus text format.
-     */
+    /** Returns all metrics in the Prometheus text format. */
     String text() {
-        var text = new Exposition();
+        var text = new PrometheusWriter();
         node(text);
         tunnels(text);
-        machine(text);
+        host(text);
         gossip(text);
-        names(text);
+        dns(text);
         queues(text);
-        text.family(Metric.CHANGE_TO_KERNEL_SECONDS).add(board.changes().toKernel());
-        text.family(Metric.CHANGE_TO_CARRIES_SECONDS).add(board.changes().toCarries());
+        text.family(Metric.CHANGE_TO_KERNEL_SECONDS)
+                .add(statusRegistry.changeLatencies().toKernel());
+        text.family(Metric.CONVERGENCE_DURATION_SECONDS)
+                .add(statusRegistry.changeLatencies().toHealthy());
         certificates(text);
         return text.toString();
     }
 
-    private void node(Exposition text) {
+    private void node(PrometheusWriter text) {
         text.family(Metric.HEALTH);
-        each(text, Health.values(), Map.of(board.health(), 1L));
+        addAll(text, Health.values(), Map.of(statusRegistry.health(), 1L));
         text.family(Metric.FAULT);
-        board.faults().standing().keySet().forEach(part -> text.add(1, part));
+        statusRegistry.faults().active().keySet().forEach(part -> text.add(1, part));
         text.family(Metric.UPTIME_SECONDS);
-        uptimes.get().forEach((plane, uptime) -> text.add(uptime.toMillis() / 1e3, plane));
+        uptimes.get().forEach((name, uptime) -> text.add(uptime.toMillis() / 1e3, name));
     }
 
-    private void tunnels(Exposition text) {
-        var paths = board.paths().peers().values();
+    private void tunnels(PrometheusWriter text) {
+        var paths = statusRegistry.paths().peers().values();
         text.family(Metric.TUNNELS);
-        each(text, PeerPath.State.values(), count(paths, PeerPath::state));
+        addAll(text, PeerPath.State.values(), count(paths, PeerPath::state));
         text.family(Metric.TUNNELS_BY_PATH);
-        each(text, PeerPath.Way.values(), count(paths, PeerPath::way));
-        var tunnels = board.tunnels();
+        addAll(text, PeerPath.PathType.values(), count(paths, PeerPath::type));
+        var tunnels = statusRegistry.tunnels();
         text.family(Metric.TUNNELS_BY_HEALTH);
-        each(text, Health.values(), count(tunnels.health().values(), PeerHealth::health));
-        text.family(Metric.TUNNEL_CARRIES);
-        tunnels.health().forEach((peer, known) -> text.add(known.health() == Health.CARRIES, peer));
-        text.family(Metric.TUNNEL_PROVEN_TIMESTAMP_SECONDS);
-        tunnels.provenAt(Instant.now(), SteadyClock.nowMillis())
+        addAll(text, Health.values(), count(tunnels.health().values(), PeerHealth::health));
+        text.family(Metric.TUNNEL_UP);
+        tunnels.health().forEach((peer, known) -> text.add(known.health() == Health.HEALTHY, peer));
+        text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
+        tunnels.lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
                 .forEach((peer, at) -> text.add(seconds(at), peer));
         uplinks(text);
         text.family(Metric.PROBES_TOTAL);
         probes.forEach((use, result, count) -> text.add(count, use, result));
     }
 
-    private void uplinks(Exposition text) {
-        var uplinks = board.uplinks();
+    private void uplinks(PrometheusWriter text) {
+        var uplinks = statusRegistry.uplinks();
         text.family(Metric.UPLINK);
-        uplinks.forEach(each -> text.add(1, each.device(), EnumNames.lower(each.use())));
+        uplinks.forEach(uplink -> text.add(1, uplink.device(), EnumNames.lower(uplink.use())));
         text.family(Metric.UPLINK_USED_BYTES);
-        uplinks.forEach(each ->
-                Stream.ofNullable(each.usage())
-                        .forEach(usage -> text.add(usage.bytes(), each.device())));
+        uplinks.forEach(uplink ->
+                Stream.ofNullable(uplink.usage())
+                        .forEach(usage -> text.add(usage.bytes(), uplink.device())));
         text.family(Metric.UPLINK_BUDGET_BYTES);
-        uplinks.forEach(each ->
-                Stream.ofNullable(each.budget())
-                        .forEach(budget -> text.add(budget.bytes(), each.device())));
+        uplinks.forEach(uplink ->
+                Stream.ofNullable(uplink.budget())
+                        .forEach(budget -> text.add(budget.bytes(), uplink.device())));
     }
 
-    private void machine(Exposition text) {
+    private void host(PrometheusWriter text) {
         var dropped = dropped();
         text.family(Metric.FILTER_DROPPED_PACKETS_TOTAL);
         dropped.forEach((reason, count) -> text.add(count.packets(), reason));
         text.family(Metric.FILTER_DROPPED_BYTES_TOTAL);
         dropped.forEach((reason, count) -> text.add(count.bytes(), reason));
-        text.family(Metric.FILTER_STRANGERS_PACKETS_TOTAL);
+        text.family(Metric.FILTER_DENIED_PACKETS_TOTAL);
         if (dropped.getOrDefault("pair", NONE).packets() > 0) {
-            strangers().forEach((ends, packets) -> text.add(packets, ends.from(), ends.to()));
+            deniedPackets().forEach((pair, packets) -> text.add(packets, pair.from(), pair.to()));
         }
         text.family(Metric.OPERATIONS_TOTAL);
         ledger.entries().forEach((driver, entry) -> text.add(entry.count(), driver));
@@ -141,78 +146,85 @@ public record NodeMetrics(
     }
 
     /**
-     * Returns the number of denied packets by source and destination, summed over all prefixes of each node.
+     * Returns the number of denied packets by source and destination, summed over all prefixes of
+     * each node.
      */
-    private Map<Ends, Long> strangers() {
-        var packets = new HashMap<Ends, Long>();
-        var names = new HashMap<Cidr, String>();
-        var decided = board.decided();
+    private Map<SourceDestination, Long> deniedPackets() {
+        var packets = new HashMap<SourceDestination, Long>();
+        var owners = new HashMap<Cidr, String>();
+        var state = statusRegistry.viewAndPlan();
         Function<Cidr, String> owner =
-                prefix -> decided == null ? prefix.toString() : decided.owner(prefix);
+                prefix -> state == null ? prefix.toString() : state.owner(prefix);
         try {
-            drops.strangers()
-                    .forEach((strangers, count) -> {
-                        var ends =
-                                new Ends(
-                                        names.computeIfAbsent(strangers.from(), owner),
-                                        names.computeIfAbsent(strangers.to(), owner));
-                        packets.merge(ends, count.packets(), Long::sum);
+            drops.deniedPairs()
+                    .forEach((prefixes, count) -> {
+                        var pair =
+                                new SourceDestination(
+                                        owners.computeIfAbsent(prefixes.from(), owner),
+                                        owners.computeIfAbsent(prefixes.to(), owner));
+                        packets.merge(pair, count.packets(), Long::sum);
                     });
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("failed to read the firewall's counters of denied packets");
+            LOG.atDebug()
+                    .setCause(unreadable)
+                    .log("failed to read the firewall's counters of denied packets");
         }
         return packets;
     }
 
-    private boolean isOfCloud() {
-        var decided = board.decided();
-        var own = decided == null ? null : decided.view().grant(decided.plan().self());
+    private boolean runsAuthority() {
+        var state = statusRegistry.viewAndPlan();
+        var own = state == null ? null : state.view().grant(state.plan().self());
         return own != null && own.payload().hasAuthority();
     }
 
-    private void gossip(Exposition text) {
-        var fabric = board.fabric();
-        var gossiped = fabric.gossiped();
+    private void gossip(PrometheusWriter text) {
+        var fabric = statusRegistry.replication();
+        var gossiped = fabric.gossipStats();
         text.family(Metric.RECORDS).add(gossiped.records());
         text.family(Metric.RECORDS_BYTES).add(gossiped.recordBytes());
         text.family(Metric.GOSSIP_IN_SYNC).add(fabric.inSync());
-        text.family(Metric.GOSSIP_CLOUD_HEARD).add(fabric.cloudHeard() || isOfCloud());
+        text.family(Metric.CLOUD_REACHABLE).add(fabric.cloudReachable() || runsAuthority());
         text.family(Metric.GOSSIP_DATAGRAMS_TOTAL).add(gossiped.sent(), "sent");
         text.add(gossiped.received(), "received");
         text.family(Metric.GOSSIP_BYTES_TOTAL).add(gossiped.sentBytes(), "sent");
         text.add(gossiped.receivedBytes(), "received");
-        text.family(Metric.REFUSALS_TOTAL);
-        each(text, Refusal.values(), fabric.refusals());
+        text.family(Metric.GOSSIP_REJECTED_TOTAL);
+        addAll(text, RejectionReason.values(), fabric.rejections());
     }
 
-    private void names(Exposition text) {
-        var served = board.naming() instanceof DnsServerState.Served running ? running : null;
-        var counts = served == null ? new DnsCounts() : served.server().counts();
+    private void dns(PrometheusWriter text) {
+        var dnsServer =
+                statusRegistry.dnsState() instanceof DnsServerState.Running running
+                        ? running
+                        : null;
+        var counts = dnsServer == null ? new DnsCounters() : dnsServer.server().counts();
         text.family(Metric.DNS_RESPONSES_TOTAL);
-        for (var origin : Origin.values()) {
+        for (var origin : ResponseOrigin.values()) {
             for (var rcode : Rcode.values()) {
                 text.add(counts.of(origin, rcode), origin.toString(), rcode.name());
             }
         }
         text.family(Metric.DNS_SHED_TOTAL);
-        for (var why : DnsCounts.Shed.values()) {
+        for (var why : DnsCounters.DropReason.values()) {
             text.add(counts.of(why), why.toString());
         }
         text.family(Metric.DNS_UPSTREAM);
-        if (served != null) {
-            served.condition()
+        if (dnsServer != null) {
+            dnsServer
+                    .condition()
                     .upstreams()
                     .forEach((upstream, is) -> {
-                        for (var state : Upstreams.State.values()) {
+                        for (var state : UpstreamServers.State.values()) {
                             text.add(state == is, NameServers.text(upstream), state.toString());
                         }
                     });
         }
     }
 
-    private void queues(Exposition text) {
-        var backlogs = board.backlogs();
-        var outbox = board.reports().outbox();
+    private void queues(PrometheusWriter text) {
+        var backlogs = statusRegistry.backlogs();
+        var outbox = statusRegistry.reports().outbox();
         if (outbox != null) {
             backlogs.put("outbox", new Backlog(outbox.depth(), outbox.dropped()));
         }
@@ -226,8 +238,8 @@ public record NodeMetrics(
         }
     }
 
-    private void certificates(Exposition text) {
-        var known = certificates.now();
+    private void certificates(PrometheusWriter text) {
+        var known = certificates.current();
         text.family(Metric.CERTIFICATE_ISSUED_TIMESTAMP_SECONDS);
         known.forEach((name, dates) -> text.add(seconds(dates.issued()), name));
         text.family(Metric.CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS);
@@ -239,9 +251,11 @@ public record NodeMetrics(
     }
 
     /**
-     * Adds a sample for every enum value, with 0 for values that do not occur, because alerts would treat a missing series as healthy.
+     * Adds a sample for every enum value, with 0 for values that do not occur, because alerts would
+     * treat a missing series as healthy.
      */
-    private static <K extends Enum<K>> void each(Exposition text, K[] kinds, Map<K, Long> counts) {
+    private static <K extends Enum<K>> void addAll(
+            PrometheusWriter text, K[] kinds, Map<K, Long> counts) {
         for (var kind : kinds) {
             var name = EnumNames.kebab(kind);
             text.add(counts.getOrDefault(kind, 0L), name);

@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.driver.ChildProcess;
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.HealthProbeHistory;
 import java.io.IOException;
@@ -26,252 +26,243 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes a set of addresses from one local address, using a single fping(8) process. The thread that reads the output also starts the process, and the process exits with that thread, even if the JVM is killed.
- * <p>Each probe sends two packets through the IKE daemons at both ends, which is most of the load on an idle node. Probes are therefore infrequent, and the rate increases after the first lost probe.
+ * Probes a set of addresses from one local address, using a single fping(8) process. The thread
+ * that reads the output also starts the process, and the process exits with that thread, even if
+ * the JVM is killed.
+ *
+ * <p>Each probe sends two packets through the IKE daemons at both ends, which is most of the load
+ * on an idle node. Probes are therefore infrequent, and the rate increases after the first lost
+ * probe.
  */
 public final class FpingProber implements Prober {
     private static final Logger LOG = LoggerFactory.getLogger(FpingProber.class);
 
     /**
-     * The address count up to which all addresses are probed at the fast rate. Above this count, only suspect addresses are.
+     * The address count up to which all addresses are probed at the fast rate. Above this count,
+     * only suspect addresses are.
      */
-    private static final int MANY = 8;
+    private static final int FAST_ALL_MAX_ADDRESSES = 8;
 
     /**
-     * The address count above which fast health probing is disabled. Otherwise a connector would be constantly busy probing some edge that has lost a packet.
+     * The address count above which fast health probing is disabled. Otherwise a connector would be
+     * constantly busy probing some edge that has lost a packet.
      */
-    private static final int TOO_MANY = 64;
+    private static final int FAST_MAX_ADDRESSES = 64;
 
-    /**
-     * The time without output after which fping is considered hung and is restarted.
-     */
-    private static final long MUTE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** The time without output after which fping is considered hung and is restarted. */
+    private static final long HANG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final Pattern IN_VAIN =
+    private static final Pattern TOTAL_LOSS =
             Pattern.compile("([0-9a-f.:]+) +: xmt/rcv/%loss = (\\d+)/0/100%");
 
     private static final Pattern ROUND_TRIP = Pattern.compile(" bytes, (\\d+(?:\\.\\d+)?) ms");
 
-    /**
-     * The factor by which an overloaded host slows down fast health probes to many addresses.
-     */
-    private static final int SPARING = 4;
+    /** The factor by which an overloaded host slows down fast health probes to many addresses. */
+    private static final int BUSY_SLOWDOWN = 4;
 
-    /**
-     * The number of replies after which an address is no longer suspect.
-     */
-    private static final int PROVEN = 10;
+    /** The number of replies after which an address is no longer suspect. */
+    private static final int RECOVERY_REPLIES = 10;
 
     private final IpAddress source;
     private final int tos;
-    private final Use use;
-    private final Commands commands;
+    private final Purpose purpose;
+    private final CommandRunner commands;
     private final Listener listener;
-    private final ProbeRate alertness;
-    private final InstantSource wall;
-    private final Runnable onAlert = this::wake;
+    private final ProbeRate probeRate;
+    private final InstantSource wallClock;
+    private final Runnable onFastMode = this::wake;
     private SortedSet<IpAddress> watched = new TreeSet<>();
-    private SortedSet<IpAddress> asked = new TreeSet<>();
-    private volatile @Nullable Run run;
+    private SortedSet<IpAddress> alwaysProbed = new TreeSet<>();
+    private volatile @Nullable ProbeLoop loop;
 
-    /**
-     * The purpose of a prober, which determines its normal probe interval and timeout.
-     */
-    public enum Use {
-        /**
-         * Checks that a tunnel is still healthy. Traffic is lost until a failure is detected.
-         */
+    /** The purpose of a prober, which determines its normal probe interval and timeout. */
+    public enum Purpose {
+        /** Checks that a tunnel is still healthy. Traffic is lost until a failure is detected. */
         PATH(2_000, 250),
 
         /**
-         * Checks each of several connectors frequently, because another connector could take over immediately.
+         * Checks each of several connectors frequently, because another connector could take over
+         * immediately.
          */
         CONNECTOR(400, 250),
 
-        /**
-         * Checks that pod traffic passes, which the probes of the tunnel itself do not show.
-         */
+        /** Checks that pod traffic passes, which the probes of the tunnel itself do not show. */
         HEALTH(15_000, 500),
-        /**
-         * Checks pod traffic within the cloud, where probes use no tunnel and are cheap.
-         */
-        NEAR(500, 400);
+        /** Checks pod traffic within the cloud, where probes use no tunnel and are cheap. */
+        IN_CLOUD(500, 400);
 
         private final int periodMillis;
         private final int timeoutMillis;
 
-        Use(int periodMillis, int timeoutMillis) {
+        Purpose(int periodMillis, int timeoutMillis) {
             this.periodMillis = periodMillis;
             this.timeoutMillis = timeoutMillis;
         }
 
         /**
-         * Returns whether each round of probes uses a new fping process, so that firewalls see a new flow. This detects a stateful firewall that passes only established flows and would block a pod's new connections.
+         * Returns whether each round of probes uses a new fping process, so that firewalls see a
+         * new flow. This detects a stateful firewall that passes only established flows and would
+         * block a pod's new connections.
          */
-        private boolean isEachAnew() {
+        private boolean usesNewProcess() {
             return this == HEALTH;
         }
 
-        private List<String> pace() {
-            return isEachAnew()
+        private List<String> normalOptions() {
+            return usesNewProcess()
                     ? List.of("--count=1", "--timeout=" + timeoutMillis)
                     : List.of("--loop", "--period=" + periodMillis, "--timeout=" + timeoutMillis);
         }
 
         /**
-         * Returns the fping options for one burst of fast probes. For path probes, the timeout is such that two probes have timed out by the time the relay has replied five times.
+         * Returns the fping options for one burst of fast probes. For path probes, the timeout is
+         * such that two probes have timed out by the time the relay has replied five times.
          */
-        private List<String> fast(int periodMillis) {
+        private List<String> fastOptions(int periodMillis) {
             long periods = this == PATH ? 4 : 5;
             return List.of(
-                    "--count=" + ProbeRate.PROBES,
+                    "--count=" + ProbeRate.BURST_PROBES,
                     "--period=" + periodMillis,
                     "--timeout=" + Math.clamp(periods * periodMillis, 500, 7_500));
         }
     }
 
-    /**
-     * Receives the result of each probe. May be called from any thread.
-     */
+    /** Receives the result of each probe. May be called from any thread. */
     public interface Listener {
         void answered(IpAddress address);
 
-        /**
-         * Reports a reply with its round-trip time in milliseconds.
-         */
+        /** Reports a reply with its round-trip time in milliseconds. */
         default void answered(IpAddress address, double millis) {
             answered(address);
         }
 
-        /**
-         * Reports that a probe to the address timed out.
-         */
+        /** Reports that a probe to the address timed out. */
         default void missed(IpAddress address) {}
     }
 
     /**
      * Creates a prober that sends from {@code source} with the given IP TOS value.
+     *
      * @param commands runs fping in the network namespace from which the probes are sent
      * @param probeRate the probe rate shared by the node's probers
      */
     public FpingProber(
-            Commands commands,
+            CommandRunner commands,
             IpAddress source,
             int tos,
-            Use use,
+            Purpose purpose,
             Listener listener,
-            ProbeRate alertness) {
-        this(commands, source, tos, use, listener, alertness, InstantSource.system());
+            ProbeRate probeRate) {
+        this(commands, source, tos, purpose, listener, probeRate, InstantSource.system());
     }
 
     FpingProber(
-            Commands commands,
+            CommandRunner commands,
             IpAddress source,
             int tos,
-            Use use,
+            Purpose purpose,
             Listener listener,
-            ProbeRate alertness,
-            InstantSource wall) {
+            ProbeRate probeRate,
+            InstantSource wallClock) {
         this.commands = commands;
         this.source = source;
         this.tos = tos;
-        this.use = use;
+        this.purpose = purpose;
         this.listener = listener;
-        this.alertness = alertness;
-        this.wall = wall;
-        alertness.onAlert(onAlert);
+        this.probeRate = probeRate;
+        this.wallClock = wallClock;
+        probeRate.addListener(onFastMode);
     }
 
     private void wake() {
-        var running = run;
-        if (running != null && !running.inDoubt().isEmpty()) {
+        var running = loop;
+        if (running != null && !running.fastTargets().isEmpty()) {
             running.wake();
         }
     }
 
     @Override
-    public synchronized void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> calmly) {
-        if (addresses.equals(watched) && calmly.equals(asked)) {
+    public synchronized void watch(
+            SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous) {
+        if (addresses.equals(watched) && continuous.equals(alwaysProbed)) {
             return;
         }
-        var news = new TreeSet<>(addresses);
-        news.removeAll(watched);
-        calmly.stream().filter(address -> !asked.contains(address)).forEach(news::add);
-        alertness.count(addresses.size() - watched.size());
+        var added = new TreeSet<>(addresses);
+        added.removeAll(watched);
+        continuous.stream().filter(address -> !alwaysProbed.contains(address)).forEach(added::add);
+        probeRate.addAddresses(addresses.size() - watched.size());
         watched = new TreeSet<>(addresses);
-        asked = new TreeSet<>(calmly);
-        var old = run;
-        run = null;
-        if (!news.isEmpty()) {
-            alertness.raise();
+        alwaysProbed = new TreeSet<>(continuous);
+        var old = loop;
+        loop = null;
+        if (!added.isEmpty()) {
+            probeRate.startFastMode();
         }
         if (old != null) {
-            old.end();
-            news.addAll(old.doubted);
-            news.retainAll(watched);
+            old.stop();
+            added.addAll(old.suspects);
+            added.retainAll(watched);
         }
         if (!watched.isEmpty()) {
-            run = new Run(List.copyOf(watched), List.copyOf(asked), news);
+            loop = new ProbeLoop(List.copyOf(watched), List.copyOf(alwaysProbed), added);
         }
     }
 
     @Override
-    public synchronized void doubt(SortedSet<IpAddress> addresses) {
-        var running = run;
+    public synchronized void probeFast(SortedSet<IpAddress> addresses) {
+        var running = loop;
         if (running != null) {
-            running.doubted.addAll(addresses);
+            running.suspects.addAll(addresses);
         }
-        alertness.raise();
+        probeRate.startFastMode();
     }
 
     @Override
     public void close() {
-        alertness.forget(onAlert);
+        probeRate.removeListener(onFastMode);
         watch(new TreeSet<>(), new TreeSet<>());
     }
 
     /**
-     * The probing loop for one set of addresses. Runs one fping process after another, or none while there is nothing to probe.
+     * The probing loop for one set of addresses. Runs one fping process after another, or none
+     * while there is nothing to probe.
      */
-    private final class Run {
+    private final class ProbeLoop {
         private final List<IpAddress> all;
-        private final List<IpAddress> calmly;
+        private final List<IpAddress> continuous;
         private final Set<IpAddress> answering = new HashSet<>();
 
-        /**
-         * The number of lost probes for each address since its last reply.
-         */
+        /** The number of lost probes for each address since its last reply. */
         private final Map<IpAddress, Integer> lost = new HashMap<>();
 
-        private final Set<IpAddress> doubted;
+        private final Set<IpAddress> suspects;
         private final Map<IpAddress, Integer> answers = new HashMap<>();
 
-        /**
-         * The addresses for which the current fping process has reported a result.
-         */
-        private final Set<IpAddress> told = new HashSet<>();
+        /** The addresses for which the current fping process has reported a result. */
+        private final Set<IpAddress> reported = new HashSet<>();
 
-        private final Set<IpAddress> prolonged = new HashSet<>();
+        private final Set<IpAddress> extended = new HashSet<>();
         private final Thread thread;
-        private volatile boolean ended;
+        private volatile boolean stopped;
         private volatile boolean woken;
         private volatile @Nullable ChildProcess process;
-        private volatile long heard;
+        private volatile long lastOutputNanos;
 
-        Run(List<IpAddress> all, List<IpAddress> calmly, Set<IpAddress> doubted) {
+        ProbeLoop(List<IpAddress> all, List<IpAddress> continuous, Set<IpAddress> suspects) {
             this.all = all;
-            this.calmly = calmly;
-            this.doubted = new ConcurrentSkipListSet<>(doubted);
+            this.continuous = continuous;
+            this.suspects = new ConcurrentSkipListSet<>(suspects);
             this.thread = Thread.ofPlatform().daemon().name("prober").start(this::probe);
         }
 
-        void end() {
-            ended = true;
+        void stop() {
+            stopped = true;
             wake();
         }
 
         /**
-         * Stops the current fping process, so that the loop re-evaluates what to probe and at which rate.
+         * Stops the current fping process, so that the loop re-evaluates what to probe and at which
+         * rate.
          */
         void wake() {
             woken = true;
@@ -283,74 +274,84 @@ public final class FpingProber implements Prober {
         }
 
         private void probe() {
-            for (woken = false; !ended; woken = false) {
-                if (!alertness.isAlert() && doubted.stream().anyMatch(this::isUndecided)) {
-                    alertness.raise();
+            for (woken = false; !stopped; woken = false) {
+                if (!probeRate.isFast() && suspects.stream().anyMatch(this::isUndecided)) {
+                    probeRate.startFastMode();
                 }
-                var fast = alertness.isAlert() ? inDoubt() : List.<IpAddress>of();
+                var fast = probeRate.isFast() ? fastTargets() : List.<IpAddress>of();
                 if (fast.isEmpty()) {
-                    doubted.clear();
+                    suspects.clear();
                     answers.clear();
-                    prolonged.clear();
+                    extended.clear();
                 }
-                if (fast.isEmpty() && calmly.isEmpty()) {
+                if (fast.isEmpty() && continuous.isEmpty()) {
                     LockSupport.park(this);
                 } else if (!(fast.isEmpty()
-                        ? read(use.pace(), calmly, false)
-                        : read(use.fast(fastMillis()), fast, true))) {
+                        ? read(purpose.normalOptions(), continuous, false)
+                        : read(purpose.fastOptions(fastMillis()), fast, true))) {
                     LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
-                } else if (fast.isEmpty() && use.isEachAnew() && !woken) {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(use.periodMillis));
+                } else if (fast.isEmpty() && purpose.usesNewProcess() && !woken) {
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(purpose.periodMillis));
                 }
             }
         }
 
         /**
-         * Returns whether fast probing should be extended for a suspect address, at most once per incident. This applies if the address replies again but its earlier losses still count, or if it has not lost enough probes to be considered down.
+         * Returns whether fast probing should be extended for a suspect address, at most once per
+         * incident. This applies if the address replies again but its earlier losses still count,
+         * or if it has not lost enough probes to be considered down.
          */
         private boolean isUndecided(IpAddress address) {
             boolean undecided =
                     answers.containsKey(address)
-                            || lost.getOrDefault(address, 0) < HealthProbeHistory.MISSED_DEAD;
-            return undecided && prolonged.add(address);
+                            || lost.getOrDefault(address, 0) < HealthProbeHistory.DOWN_THRESHOLD;
+            return undecided && extended.add(address);
         }
 
         /**
-         * Returns the fast probe interval. An overloaded host slows down health probes, because path selection does not depend on them and relayed probes also load a connector.
+         * Returns the fast probe interval. An overloaded host slows down health probes, because
+         * path selection does not depend on them and relayed probes also load a connector.
          */
         private int fastMillis() {
-            boolean spares = use == Use.HEALTH && all.size() > MANY && alertness.isSlowed();
-            return (spares ? SPARING : 1) * alertness.periodMillis();
+            boolean slowDown =
+                    purpose == Purpose.HEALTH
+                            && all.size() > FAST_ALL_MAX_ADDRESSES
+                            && probeRate.isSlowed();
+            return (slowDown ? BUSY_SLOWDOWN : 1) * probeRate.periodMillis();
         }
 
         /**
-         * Returns the addresses to probe at the fast rate. Paths are compared with each other, so path probes always use the same rate for all addresses.
+         * Returns the addresses to probe at the fast rate. Paths are compared with each other, so
+         * path probes always use the same rate for all addresses.
          */
-        private List<IpAddress> inDoubt() {
-            return use == Use.PATH || all.size() <= MANY
+        private List<IpAddress> fastTargets() {
+            return purpose == Purpose.PATH || all.size() <= FAST_ALL_MAX_ADDRESSES
                     ? all
-                    : all.size() <= TOO_MANY ? List.copyOf(doubted) : List.of();
+                    : all.size() <= FAST_MAX_ADDRESSES ? List.copyOf(suspects) : List.of();
         }
 
         /**
-         * Runs one fping process and reads its output until it exits or must be replaced. All probers leave the fast rate together, because a prober that continued would make the other probers' addresses appear unresponsive.
+         * Runs one fping process and reads its output until it exits or must be replaced. All
+         * probers leave the fast rate together, because a prober that continued would make the
+         * other probers' addresses appear unresponsive.
+         *
          * @return false if the process failed or exited by itself without any output
          */
-        private boolean read(List<String> pace, List<IpAddress> addresses, boolean hurries) {
-            boolean spoke = false;
-            told.clear();
-            var clock = new ClockStepDetector(wall);
-            try (var started = ChildProcess.start(commands, command(pace, addresses))) {
+        private boolean read(List<String> options, List<IpAddress> addresses, boolean fastMode) {
+            boolean hadOutput = false;
+            reported.clear();
+            var clock = new ClockStepDetector(wallClock);
+            try (var started = ChildProcess.start(commands, command(options, addresses))) {
                 process = started;
-                heard = System.nanoTime();
-                Thread.ofVirtual().name("prober-watch").start(() -> watch(started, clock));
-                while (!woken && hurries == isHurryDue(hurries) && !clock.wasSet()) {
+                lastOutputNanos = System.nanoTime();
+                Thread.ofVirtual().name("prober-watch").start(() -> watchdog(started, clock));
+                while (!woken && fastMode == shouldProbeFast(fastMode) && !clock.hasStepped()) {
                     var line = started.readLine();
                     if (line == null) {
-                        return spoke;
+                        return hadOutput;
                     }
-                    spoke = true;
-                    heard = System.nanoTime();
+                    hadOutput = true;
+                    lastOutputNanos = System.nanoTime();
                     read(line);
                 }
                 return true;
@@ -365,11 +366,11 @@ public final class FpingProber implements Prober {
             }
         }
 
-        private void watch(ChildProcess started, ClockStepDetector clock) {
+        private void watchdog(ChildProcess started, ClockStepDetector clock) {
             while (started.equals(process)) {
-                LockSupport.parkNanos(MUTE_NANOS / 10);
-                boolean mute = System.nanoTime() - heard > MUTE_NANOS;
-                if (started.equals(process) && (mute || clock.wasSet())) {
+                LockSupport.parkNanos(HANG_TIMEOUT_NANOS / 10);
+                boolean hung = System.nanoTime() - lastOutputNanos > HANG_TIMEOUT_NANOS;
+                if (started.equals(process) && (hung || clock.hasStepped())) {
                     LOG.warn("restarting fping because it is hung or the system clock was changed");
                     started.close();
                 }
@@ -377,38 +378,39 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns whether this prober should be probing at the fast rate. The read loop polls this method, because a loss during an ongoing burst does not wake the prober.
+         * Returns whether this prober should be probing at the fast rate. The read loop polls this
+         * method, because a loss during an ongoing burst does not wake the prober.
          */
-        private boolean isHurryDue(boolean hurries) {
-            return alertness.isAlert() && (hurries || !inDoubt().isEmpty());
+        private boolean shouldProbeFast(boolean fastMode) {
+            return probeRate.isFast() && (fastMode || !fastTargets().isEmpty());
         }
 
         private void read(String line) {
             var address = answering(line);
             if (address != null) {
-                told.add(address);
+                reported.add(address);
                 answering.add(address);
                 listener.answered(address, roundTrip(line));
                 if (lost.remove(address) != null) {
-                    doubted.add(address); // Confirm the recovery with more than one reply.
-                    alertness.raise();
+                    suspects.add(address); // Confirm the recovery with more than one reply.
+                    probeRate.startFastMode();
                 }
-                if (doubted.contains(address)
-                        && answers.merge(address, 1, Integer::sum) >= PROVEN) {
-                    doubted.remove(address);
+                if (suspects.contains(address)
+                        && answers.merge(address, 1, Integer::sum) >= RECOVERY_REPLIES) {
+                    suspects.remove(address);
                     answers.remove(address);
-                    prolonged.remove(address);
+                    extended.remove(address);
                 }
                 return;
             }
             var missed = missed(line);
             if (missed != null) {
-                told.add(missed);
+                reported.add(missed);
                 miss(missed, 1);
             }
-            var unsent = unsent(line);
-            if (unsent != null && !told.contains(unsent.address())) {
-                miss(unsent.address(), unsent.probes());
+            var totalLoss = totalLoss(line);
+            if (totalLoss != null && !reported.contains(totalLoss.address())) {
+                miss(totalLoss.address(), totalLoss.probes());
             }
         }
 
@@ -416,14 +418,14 @@ public final class FpingProber implements Prober {
             IntStream.range(0, probes).forEach(_ -> listener.missed(address));
             lost.merge(address, probes, Integer::sum);
             if (answering.remove(address)) {
-                doubted.add(address);
-                alertness.raise();
+                suspects.add(address);
+                probeRate.startFastMode();
             }
         }
 
-        private List<String> command(List<String> pace, List<IpAddress> addresses) {
+        private List<String> command(List<String> options, List<IpAddress> addresses) {
             var command = new ArrayList<>(List.of("fping"));
-            command.addAll(pace);
+            command.addAll(options);
             command.addAll(List.of("--interval=1", "--size=0", "--src=" + source, "--tos=" + tos));
             addresses.forEach(address -> command.add(address.toString()));
             return command;
@@ -431,37 +433,41 @@ public final class FpingProber implements Prober {
     }
 
     /**
-     * Returns the address that replied according to a line of fping output, or null if the line is not a reply.
+     * Returns the address that replied according to a line of fping output, or null if the line is
+     * not a reply.
      */
     static @Nullable IpAddress answering(String line) {
         return line.contains(" bytes, ") ? address(line) : null;
     }
 
     /**
-     * Returns the round-trip time in milliseconds from a reply line of fping output, or 0 if the line has none.
+     * Returns the round-trip time in milliseconds from a reply line of fping output, or 0 if the
+     * line has none.
      */
     static double roundTrip(String line) {
-        var said = ROUND_TRIP.matcher(line);
-        return said.find() ? Double.parseDouble(said.group(1)) : 0;
+        var matcher = ROUND_TRIP.matcher(line);
+        return matcher.find() ? Double.parseDouble(matcher.group(1)) : 0;
     }
 
-    /**
-     * An address and its probe count from an fping(8) summary line that reports 100% loss.
-     */
-    record Unsent(IpAddress address, int probes) {}
+    /** An address and its probe count from an fping(8) summary line that reports 100% loss. */
+    record TotalLoss(IpAddress address, int probes) {}
 
     /**
-     * Parses an fping(8) summary line that reports 100% loss, or returns null for any other line. If the kernel cannot send a probe, because of a missing route or a firewall, fping reports the loss only in this summary.
+     * Parses an fping(8) summary line that reports 100% loss, or returns null for any other line.
+     * If the kernel cannot send a probe, because of a missing route or a firewall, fping reports
+     * the loss only in this summary.
      */
-    static @Nullable Unsent unsent(String line) {
-        var sum = IN_VAIN.matcher(line);
-        return sum.matches()
-                ? new Unsent(IpAddress.parse(sum.group(1)), Integer.parseInt(sum.group(2)))
+    static @Nullable TotalLoss totalLoss(String line) {
+        var summary = TOTAL_LOSS.matcher(line);
+        return summary.matches()
+                ? new TotalLoss(
+                        IpAddress.parse(summary.group(1)), Integer.parseInt(summary.group(2)))
                 : null;
     }
 
     /**
-     * Returns the address that timed out according to a line of fping output, or null if the line is not a timeout.
+     * Returns the address that timed out according to a line of fping output, or null if the line
+     * is not a timeout.
      */
     static @Nullable IpAddress missed(String line) {
         return line.contains(", timed out ") ? address(line) : null;

@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.select.PathLogic;
@@ -22,153 +22,157 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the path probes and IKE probes that {@link PathLogic} requests, and passes the results back to it. Used only by the thread of the owning {@link PathController}.
+ * Sends the path probes and IKE probes that {@link PathLogic} requests, and passes the results back
+ * to it. Used only by the thread of the owning {@link PathController}.
  */
 final class PathProbes implements AutoCloseable {
     /**
-     * The number of IKE probes sent to each endpoint per second, so that a reply arrives soon even on a lossy link.
+     * The number of IKE probes sent to each endpoint per second, so that a reply arrives soon even
+     * on a lossy link.
      */
-    private static final int KNOCKS = 2;
+    private static final int IKE_PROBES_PER_TICK = 2;
 
-    private final PathController.Parts parts;
+    private final PathController.Dependencies deps;
     private final PathLogic logic;
     private final ProbeLog log;
     private final LongSupplier millis;
     private final Consumer<BooleanSupplier> mailbox;
-    private final IkeProber knocker;
+    private final IkeProber ikeProber;
     private @Nullable Plan plan;
     private @Nullable Prober relayProber;
     private @Nullable Prober directProber;
-    private @Nullable Prober watcher;
-    private SortedSet<IkeProbe> knocks = new TreeSet<>();
-    private SortedSet<IpAddress> silent = new TreeSet<>();
-    private SortedSet<IpAddress> asked = new TreeSet<>();
-    private int answers;
+    private @Nullable Prober connectorProber;
+    private SortedSet<IkeEndpoint> ikeProbeTargets = new TreeSet<>();
+    private SortedSet<IpAddress> unresponsive = new TreeSet<>();
+    private SortedSet<IpAddress> probedPeers = new TreeSet<>();
+    private int repliesThisTick;
 
     PathProbes(
-            PathController.Parts parts,
+            PathController.Dependencies deps,
             PathLogic logic,
             ProbeLog log,
             LongSupplier millis,
             Consumer<BooleanSupplier> mailbox) {
-        this.parts = parts;
+        this.deps = deps;
         this.logic = logic;
         this.log = log;
         this.millis = millis;
         this.mailbox = mailbox;
-        this.knocker = parts.knockers().open(door -> mailbox.accept(() -> answered(door)));
+        this.ikeProber =
+                deps.ikeProbers().open(endpoint -> mailbox.accept(() -> answered(endpoint)));
     }
 
-    void keep(Plan next) {
+    void setPlan(Plan next) {
         plan = next;
-        probe(next);
+        updateTargets(next);
     }
 
-    /**
-     * Probes the direct paths to the given peers immediately at the fast rate.
-     */
-    void doubt(SortedSet<IpAddress> peers) {
+    /** Probes the direct paths to the given peers immediately at the fast rate. */
+    void probeNow(SortedSet<IpAddress> peers) {
         if (directProber != null && !peers.isEmpty()) {
-            directProber.doubt(peers);
+            directProber.probeFast(peers);
         }
     }
 
-    /**
-     * Sends the next round of IKE probes. Must be called once per second.
-     */
+    /** Sends the next round of IKE probes. Must be called once per second. */
     void tick() {
-        answers = 0;
-        knocks.forEach(this::knock);
+        repliesThisTick = 0;
+        ikeProbeTargets.forEach(this::sendIkeProbes);
     }
 
     boolean isComparing() {
-        return watcher != null;
+        return connectorProber != null;
     }
 
-    /**
-     * Returns whether no peer is suspect and no prober runs at the fast rate.
-     */
-    boolean isCalm() {
-        return silent.isEmpty() && knocks.isEmpty() && answers <= logic.paths().size();
+    /** Returns whether no peer is suspect and no prober runs at the fast rate. */
+    boolean isIdle() {
+        return unresponsive.isEmpty()
+                && ikeProbeTargets.isEmpty()
+                && repliesThisTick <= logic.paths().size();
     }
 
     @Override
     public void close() {
-        knocker.close();
-        Stream.of(relayProber, directProber, watcher)
+        ikeProber.close();
+        Stream.of(relayProber, directProber, connectorProber)
                 .filter(Objects::nonNull)
                 .forEach(Prober::close);
     }
 
     /**
-     * Updates the probers from a decision. An unresponsive peer is probed both through its tunnel and outside it with IKE probes.
+     * Updates the probers from a decision. An unresponsive peer is probed both through its tunnel
+     * and outside it with IKE probes.
      */
-    void suspect(PathDecision steps, Plan current) {
-        steps.knocks().stream().filter(door -> !knocks.contains(door)).forEach(this::knock);
-        knocks = steps.knocks();
+    void applyDecision(PathDecision decision, Plan current) {
+        decision.ikeProbeTargets().stream()
+                .filter(endpoint -> !ikeProbeTargets.contains(endpoint))
+                .forEach(this::sendIkeProbes);
+        ikeProbeTargets = decision.ikeProbeTargets();
         var own = current.ownAddress();
-        if (watcher == null && own != null && !steps.watched().isEmpty()) {
-            watcher = parts.watchers().open(own, 0, new Watching());
+        if (connectorProber == null && own != null && !decision.monitoredConnectors().isEmpty()) {
+            connectorProber = deps.connectorProbers().open(own, 0, new ConnectorListener());
         }
-        if (watcher != null) {
-            watcher.watch(steps.watched(), steps.watched());
+        if (connectorProber != null) {
+            connectorProber.watch(decision.monitoredConnectors(), decision.monitoredConnectors());
         }
-        if (!silent.equals(steps.silent()) || !asked.equals(steps.asked())) {
-            silent = steps.silent();
-            asked = steps.asked();
-            probe(current);
+        if (!unresponsive.equals(decision.unresponsive())
+                || !probedPeers.equals(decision.probedPeers())) {
+            unresponsive = decision.unresponsive();
+            probedPeers = decision.probedPeers();
+            updateTargets(current);
         }
-        doubt(steps.unanswered());
+        probeNow(decision.unanswered());
     }
 
     /**
-     * Updates the addresses that are probed to choose between direct paths and the relay. The relay is probed only while a direct path is suspect or the relay itself is unresponsive.
+     * Updates the addresses that are probed to choose between direct paths and the relay. The relay
+     * is probed only while a direct path is suspect or the relay itself is unresponsive.
      */
-    private void probe(Plan next) {
+    private void updateTargets(Plan next) {
         var source = next.ownAddress();
-        if (source == null || (parts.direct() == null && relayProber == null && silent.isEmpty())) {
+        if (source == null
+                || (deps.direct() == null && relayProber == null && unresponsive.isEmpty())) {
             return;
         }
         if (relayProber == null || directProber == null) {
-            relayProber = parts.probers().open(source, 0, new Probing());
-            directProber = parts.probers().open(source, IpResource.PROBE_TOS, new Probing());
+            relayProber = deps.probers().open(source, 0, new PathListener());
+            directProber = deps.probers().open(source, IpResource.PROBE_TOS, new PathListener());
         }
         var peers = addresses(next, Daemon.DIRECT);
-        directProber.watch(peers, among(peers, asked));
+        directProber.watch(peers, intersection(peers, probedPeers));
         var relays = addresses(next, Daemon.RELAY);
-        var doubtful = among(relays, silent);
-        relayProber.watch(peers.isEmpty() ? doubtful : relays, doubtful);
+        var suspects = intersection(relays, unresponsive);
+        relayProber.watch(peers.isEmpty() ? suspects : relays, suspects);
     }
 
-    private void knock(IkeProbe door) {
-        for (int i = 0; i < KNOCKS; i++) {
-            knocker.knock(door);
+    private void sendIkeProbes(IkeEndpoint endpoint) {
+        for (int i = 0; i < IKE_PROBES_PER_TICK; i++) {
+            ikeProber.probe(endpoint);
         }
     }
 
     /**
-     * Records an IKE probe reply. Returns false because the reply can wait for the next regular reconciliation.
+     * Records an IKE probe reply. Returns false because the reply can wait for the next regular
+     * reconciliation.
      */
-    private boolean answered(IkeProbe door) {
-        logic.answered(door, millis.getAsLong());
+    private boolean answered(IkeEndpoint endpoint) {
+        logic.onIkeProbeReply(endpoint, millis.getAsLong());
         return false;
     }
 
-    /**
-     * Records a path probe reply and returns whether it may change a path.
-     */
+    /** Records a path probe reply and returns whether it may change a path. */
     private boolean answered(IpAddress address) {
         long now = millis.getAsLong();
-        answers++;
+        repliesThisTick++;
         log.answered(address, now);
-        return plan != null && logic.isNews(plan, address, now);
+        return plan != null && logic.mayChangePath(plan, address, now);
     }
 
-    private static SortedSet<IpAddress> among(
+    private static SortedSet<IpAddress> intersection(
             SortedSet<IpAddress> addresses, SortedSet<IpAddress> chosen) {
-        var among = new TreeSet<>(addresses);
-        among.retainAll(chosen);
-        return among;
+        var intersection = new TreeSet<>(addresses);
+        intersection.retainAll(chosen);
+        return intersection;
     }
 
     private static SortedSet<IpAddress> addresses(Plan plan, Daemon daemon) {
@@ -178,10 +182,8 @@ final class PathProbes implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /**
-     * Receives the results of the probes that compare direct paths with the relay.
-     */
-    private final class Probing implements FpingProber.Listener {
+    /** Receives the results of the probes that compare direct paths with the relay. */
+    private final class PathListener implements FpingProber.Listener {
         @Override
         public void answered(IpAddress address) {
             mailbox.accept(() -> PathProbes.this.answered(address));
@@ -196,19 +198,17 @@ final class PathProbes implements AutoCloseable {
         }
     }
 
-    /**
-     * Receives the results of the probes that compare connectors with each other.
-     */
-    private final class Watching implements FpingProber.Listener {
+    /** Receives the results of the probes that compare connectors with each other. */
+    private final class ConnectorListener implements FpingProber.Listener {
         @Override
         public void answered(IpAddress connector) {
-            mailbox.accept(() -> logic.watched(connector, millis.getAsLong()));
+            mailbox.accept(() -> logic.onConnectorReply(connector, millis.getAsLong()));
         }
 
         @Override
         public void missed(IpAddress connector) {
             mailbox.accept(() -> {
-                logic.missed(connector, millis.getAsLong());
+                logic.onConnectorTimeout(connector, millis.getAsLong());
                 return false;
             });
         }

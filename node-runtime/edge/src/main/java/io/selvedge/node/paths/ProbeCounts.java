@@ -5,40 +5,36 @@ package io.selvedge.node.paths;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.FpingProber.Listener;
-import io.selvedge.node.paths.FpingProber.Use;
+import io.selvedge.node.paths.FpingProber.Purpose;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Counts answered and lost probes for each probe purpose. Thread-safe.
- */
+/** Counts answered and lost probes for each probe purpose. Thread-safe. */
 public final class ProbeCounts {
-    private final Map<Use, Count> counts = new EnumMap<>(Use.class);
+    private final Map<Purpose, Count> counts = new EnumMap<>(Purpose.class);
 
     private record Count(AtomicLong answered, AtomicLong lost) {}
 
     public ProbeCounts() {
-        for (var use : List.of(Use.PATH, Use.HEALTH)) {
-            counts.put(use, new Count(new AtomicLong(), new AtomicLong()));
+        for (var purpose : List.of(Purpose.PATH, Purpose.HEALTH)) {
+            counts.put(purpose, new Count(new AtomicLong(), new AtomicLong()));
         }
     }
 
-    /**
-     * Receives the value of one probe counter, identified by purpose and result.
-     */
+    /** Receives the value of one probe counter, identified by purpose and result. */
     @FunctionalInterface
     public interface Reader {
-        void read(String use, String result, long count);
+        void read(String purpose, String result, long count);
     }
 
     /**
      * Returns a listener that counts each probe result and then forwards it to {@code listener}.
      */
-    public Listener counting(Use use, Listener listener) {
-        var count = Objects.requireNonNull(counts.get(use));
+    public Listener counting(Purpose purpose, Listener listener) {
+        var count = Objects.requireNonNull(counts.get(purpose));
         return new Listener() {
             @Override
             public void answered(IpAddress address) {
@@ -59,12 +55,10 @@ public final class ProbeCounts {
         };
     }
 
-/**
-     * Passes the current value of each counter to {@code reader}.
-     */
+    /** Passes the current value of each counter to {@code reader}. */
     public void forEach(Reader reader) {
-        counts.forEach((use, count) -> {
-            var name = EnumNames.lower(use);
+        counts.forEach((purpose, count) -> {
+            var name = EnumNames.lower(purpose);
             reader.read(name, "answered", count.answered().get());
             reader.read(name, "lost", count.lost().get());
         });

@@ -3,18 +3,19 @@
 package io.selvedge.node.paths;
 
 /**
- * Rate-limits the polling of IKE SAs on a connector with many peers. The IKE daemon's cost for listing SAs is quadratic in their number, and polls are most frequent while the daemon is busy establishing them. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * Rate-limits the polling of IKE SAs on a connector with many peers. The IKE daemon's cost for
+ * listing SAs is quadratic in their number, and polls are most frequent while the daemon is busy
+ * establishing them. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class SaPollThrottle {
     /**
-     * The number of tunnels at which throttling starts. With fewer tunnels, a poll takes only tens of milliseconds.
+     * The number of tunnels at which throttling starts. With fewer tunnels, a poll takes only tens
+     * of milliseconds.
      */
-    private static final int MANY = 256;
+    private static final int MIN_TUNNELS = 256;
 
-    /**
-     * The pause after a poll, as a multiple of the poll's duration.
-     */
-    private static final int REST = 9;
+    /** The pause after a poll, as a multiple of the poll's duration. */
+    private static final int PAUSE_FACTOR = 9;
 
     private static final long PAUSE_MAX_MILLIS = 10_000;
 
@@ -26,9 +27,13 @@ final class SaPollThrottle {
 
     /**
      * Records a completed poll and schedules the next poll.
+     *
      * @param established the number of established tunnels that the poll found
      */
-    void looked(long standing, long from, long until) {
-        due = standing < MANY ? until : until + Math.min(REST * (until - from), PAUSE_MAX_MILLIS);
+    void recordPoll(long established, long from, long until) {
+        due =
+                established < MIN_TUNNELS
+                        ? until
+                        : until + Math.min(PAUSE_FACTOR * (until - from), PAUSE_MAX_MILLIS);
     }
 }

@@ -17,15 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A STUN server (RFC 8489) that reports to nodes the external address and port of their datagrams. It responds only to peers that have an established tunnel, and listens only on the local addresses that those tunnels use. Not thread-safe.
+ * A STUN server (RFC 8489) that reports to nodes the external address and port of their datagrams.
+ * It responds only to peers that have an established tunnel, and listens only on the local
+ * addresses that those tunnels use. Not thread-safe.
  */
 final class StunServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StunServer.class);
 
     private final int port;
     private final Map<IpAddress, DatagramChannel> channels = new HashMap<>();
-    private final Set<IpAddress> refused = new HashSet<>();
-    private volatile Map<IpAddress, IpAddress> askers = Map.of();
+    private final Set<IpAddress> failedAddresses = new HashSet<>();
+    private volatile Map<IpAddress, IpAddress> clients = Map.of();
 
     StunServer(int port) {
         this.port = port;
@@ -33,54 +35,57 @@ final class StunServer implements AutoCloseable {
 
     /**
      * Sets the allowed clients, and opens or closes sockets to match.
-     * @param allowed the source address of each allowed client, mapped to the local address that serves it
+     *
+     * @param allowed the source address of each allowed client, mapped to the local address that
+     *     serves it
      */
-    void answer(Map<IpAddress, IpAddress> wanted) {
-        askers = wanted;
-        var own = Set.copyOf(wanted.values());
+    void serve(Map<IpAddress, IpAddress> allowed) {
+        clients = allowed;
+        var local = Set.copyOf(allowed.values());
         for (var address : List.copyOf(channels.keySet())) {
-            if (!own.contains(address)) {
+            if (!local.contains(address)) {
                 UdpChannels.close(channels.remove(address));
             }
         }
-        own.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);
+        local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);
     }
 
-    private void listen(IpAddress own) {
+    private void listen(IpAddress local) {
         try {
-            var channel = UdpChannels.bound(new InetSocketAddress(own.toInetAddress(), port));
-            channels.put(own, channel);
-            refused.remove(own);
+            var channel = UdpChannels.bound(new InetSocketAddress(local.toInetAddress(), port));
+            channels.put(local, channel);
+            failedAddresses.remove(local);
             DatagramListener.start(
                     channel,
                     "stun",
                     StunMessage.SIZE_MAX,
-                    (from, request) -> answer(channel, from, request));
-        } catch (IOException taken) {
-            if (refused.add(own)) {
+                    (from, request) -> serve(channel, from, request));
+        } catch (IOException failed) {
+            if (failedAddresses.add(local)) {
                 LOG.warn(
-                        "failed to open STUN port {} on {}: {}; nodes behind NAT" + " will use another STUN server or stay on the relay",
+                        "failed to open STUN port {} on {}: {}; nodes behind NAT"
+                                + " will use another STUN server or stay on the relay",
                         port,
-                        own,
-                        taken.getMessage());
+                        local,
+                        failed.getMessage());
             }
         }
     }
 
-    private void answer(DatagramChannel channel, InetSocketAddress from, Bytes request) {
-        var answer = StunMessage.answer(request.toArray(), from);
+    private void serve(DatagramChannel channel, InetSocketAddress from, Bytes request) {
+        var response = StunMessage.response(request.toArray(), from);
         try {
-            if (answer != null
-                    && askers.containsKey(IpAddress.of(from.getAddress().getAddress()))) {
-                channel.send(answer, from);
+            if (response != null
+                    && clients.containsKey(IpAddress.of(from.getAddress().getAddress()))) {
+                channel.send(response, from);
             }
-        } catch (IOException cut) {
-            LOG.atDebug().setCause(cut).log("failed to send a STUN response to {}", from);
+        } catch (IOException failed) {
+            LOG.atDebug().setCause(failed).log("failed to send a STUN response to {}", from);
         }
     }
 
     @Override
     public void close() {
-        answer(Map.of());
+        serve(Map.of());
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
 import java.io.Closeable;
 import java.io.IOException;
@@ -21,44 +21,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards datagrams from a loopback UDP port to a connector over TCP (RFC 9329), and forwards the replies back. Each sender gets its own TCP connection, which lasts from its first datagram until the connection times out. Datagrams are dropped if there is no connection or the queue is full.
+ * Forwards datagrams from a loopback UDP port to a connector over TCP (RFC 9329), and forwards the
+ * replies back. Each sender gets its own TCP connection, which lasts from its first datagram until
+ * the connection times out. Datagrams are dropped if there is no connection or the queue is full.
  */
 final class TcpEncapClient implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpEncapClient.class);
 
     /**
-     * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the IKE probers.
+     * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the
+     * IKE probers.
      */
-    private static final int SENDERS_MAX = 8;
+    private static final int MAX_SENDERS = 8;
 
-    private static final int WAITING_MAX = 256;
+    private static final int QUEUE_CAPACITY = 256;
 
-    /**
-     * The delay before reconnecting after a TCP connection has failed.
-     */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    /** The delay before reconnecting after a TCP connection has failed. */
+    private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
-    private final DatagramChannel door;
-    private final IkeProbe connector;
-    private final Map<InetSocketAddress, BlockingQueue<Bytes>> waiting = new ConcurrentHashMap<>();
-    private final Set<IkeStream> streams = ConcurrentHashMap.newKeySet();
+    private final DatagramChannel channel;
+    private final IkeEndpoint connector;
+    private final Map<InetSocketAddress, BlockingQueue<Bytes>> queues = new ConcurrentHashMap<>();
+    private final Set<IkeTcpStream> streams = ConcurrentHashMap.newKeySet();
 
-    TcpEncapClient(IkeProbe at, IkeProbe connector) throws IOException {
-        this.door = UdpChannels.bound(UdpChannels.of(at));
+    TcpEncapClient(IkeEndpoint local, IkeEndpoint connector) throws IOException {
+        this.channel = UdpChannels.bound(UdpChannels.of(local));
         this.connector = connector;
-        DatagramListener.start(door, "ike-tcp-client", IkeStream.DATAGRAM_MAX, this::received);
+        DatagramListener.start(
+                channel, "ike-tcp-client", IkeTcpStream.DATAGRAM_MAX, this::received);
     }
 
-    boolean leadsTo(@Nullable IkeProbe place) {
-        return connector.equals(place);
+    boolean forwardsTo(@Nullable IkeEndpoint endpoint) {
+        return connector.equals(endpoint);
     }
 
     private void received(InetSocketAddress from, Bytes datagram) {
-        var queue = waiting.get(from);
-        if (queue == null && waiting.size() < SENDERS_MAX) {
-            var fresh = new ArrayBlockingQueue<Bytes>(WAITING_MAX);
-            waiting.put(from, fresh);
-            Thread.ofVirtual().name("ike-tcp-client-in").start(() -> carry(from, fresh));
+        var queue = queues.get(from);
+        if (queue == null && queues.size() < MAX_SENDERS) {
+            var fresh = new ArrayBlockingQueue<Bytes>(QUEUE_CAPACITY);
+            queues.put(from, fresh);
+            Thread.ofVirtual().name("ike-tcp-client-in").start(() -> forward(from, fresh));
             queue = fresh;
         }
         if (queue != null) {
@@ -66,13 +68,14 @@ final class TcpEncapClient implements Closeable {
         }
     }
 
-    private void carry(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
-        try (var stream = IkeStream.connect(UdpChannels.of(connector))) {
+    private void forward(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
+        try (var stream = IkeTcpStream.connect(UdpChannels.of(connector))) {
             streams.add(stream);
-            var writer = Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
+            var writer =
+                    Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
             try {
-                while (door.isOpen()) {
-                    door.send(stream.read(), sender);
+                while (channel.isOpen()) {
+                    channel.send(stream.read(), sender);
                 }
             } finally {
                 writer.interrupt();
@@ -80,13 +83,13 @@ final class TcpEncapClient implements Closeable {
             }
         } catch (IOException ended) {
             LOG.atDebug().log("TCP connection to {} failed: {}", connector, ended.getMessage());
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
         } finally {
-            waiting.remove(sender);
+            queues.remove(sender);
         }
     }
 
-    private static void write(BlockingQueue<Bytes> queue, IkeStream stream) {
+    private static void write(BlockingQueue<Bytes> queue, IkeTcpStream stream) {
         try (stream) {
             while (!Thread.currentThread().isInterrupted()) {
                 var datagram = queue.take();
@@ -98,15 +101,16 @@ final class TcpEncapClient implements Closeable {
     }
 
     /**
-     * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas new connections follow the current routes.
+     * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas
+     * new connections follow the current routes.
      */
-    void endStreams() {
-        streams.forEach(IkeStream::close);
+    void closeStreams() {
+        streams.forEach(IkeTcpStream::close);
     }
 
     @Override
     public void close() {
-        UdpChannels.close(door);
-        endStreams();
+        UdpChannels.close(channel);
+        closeStreams();
     }
 }

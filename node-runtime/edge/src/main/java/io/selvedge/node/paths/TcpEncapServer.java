@@ -23,29 +23,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts TCP-encapsulated tunnels (RFC 9329) on a connector and forwards their datagrams to the local IKE daemon, which authenticates clients as usual. A client counts as unauthenticated until the daemon sends ESP to it. The number of unauthenticated connections is limited, and a new connection evicts the oldest.
+ * Accepts TCP-encapsulated tunnels (RFC 9329) on a connector and forwards their datagrams to the
+ * local IKE daemon, which authenticates clients as usual. A client counts as unauthenticated until
+ * the daemon sends ESP to it. The number of unauthenticated connections is limited, and a new
+ * connection evicts the oldest.
  */
 final class TcpEncapServer implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
 
-    private static final int UNPROVEN_MAX = 1_024;
+    private static final int MAX_UNAUTHENTICATED = 1_024;
 
     /**
-     * The maximum number of unauthenticated connections from one IPv4 address or IPv6 /64. The limit allows for many nodes behind one NAT.
+     * The maximum number of unauthenticated connections from one IPv4 address or IPv6 /64. The
+     * limit allows for many nodes behind one NAT.
      */
-    static final int UNPROVEN_OF_ONE_MAX = 128;
+    static final int MAX_UNAUTHENTICATED_PER_SOURCE = 128;
 
     private final ServerSocket server;
     private final InetSocketAddress daemon;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The unauthenticated connections and their source prefixes, oldest first.
-     */
-    private final SequencedMap<Socket, Cidr> unproven = new LinkedHashMap<>();
+    /** The unauthenticated connections and their source prefixes, oldest first. */
+    private final SequencedMap<Socket, Cidr> unauthenticated = new LinkedHashMap<>();
 
     TcpEncapServer(int port, int daemonPort) throws IOException {
-        this.server = new ServerSocket(port, UNPROVEN_MAX);
+        this.server = new ServerSocket(port, MAX_UNAUTHENTICATED);
         this.daemon = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), daemonPort);
         Thread.ofVirtual().name("ike-tcp").start(this::accept);
     }
@@ -73,35 +75,39 @@ final class TcpEncapServer implements Closeable {
         var address = IpAddress.of(socket.getInetAddress().getAddress());
         var origin = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
         var same =
-                unproven.entrySet().stream()
+                unauthenticated.entrySet().stream()
                         .filter(each -> each.getValue().equals(origin))
                         .map(Map.Entry::getKey)
                         .toList();
         var oldest =
-                same.size() >= UNPROVEN_OF_ONE_MAX
+                same.size() >= MAX_UNAUTHENTICATED_PER_SOURCE
                         ? same.getFirst()
-                        : unproven.size() >= UNPROVEN_MAX ? unproven.firstEntry().getKey() : null;
-        unproven.remove(oldest);
+                        : unauthenticated.size() >= MAX_UNAUTHENTICATED
+                                ? unauthenticated.firstEntry().getKey()
+                                : null;
+        unauthenticated.remove(oldest);
         UdpChannels.close(oldest);
-        unproven.put(socket, origin);
+        unauthenticated.put(socket, origin);
     }
 
     private synchronized void release(Socket socket) {
-        unproven.remove(socket);
+        unauthenticated.remove(socket);
     }
 
     private void serve(Socket socket) {
         try (socket;
-                var stream = IkeStream.accepted(socket);
+                var stream = IkeTcpStream.accepted(socket);
                 var udp = UdpChannels.bound(source(socket))) {
             udp.connect(daemon);
-            Thread.ofVirtual().name("ike-tcp-out").start(() -> answer(udp, stream, socket));
+            Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));
             while (!server.isClosed()) {
                 udp.write(stream.read());
             }
         } catch (IOException ended) {
             LOG.atDebug().log(
-                    "TCP connection from {} closed: {}", socket.getInetAddress(), ended.getMessage());
+                    "TCP connection from {} closed: {}",
+                    socket.getInetAddress(),
+                    ended.getMessage());
         } finally {
             sockets.remove(socket);
             release(socket);
@@ -109,7 +115,8 @@ final class TcpEncapServer implements Closeable {
     }
 
     /**
-     * Returns a loopback source address derived from the client's address, so that the IKE daemon's per-address limits still distinguish clients.
+     * Returns a loopback source address derived from the client's address, so that the IKE daemon's
+     * per-address limits still distinguish clients.
      */
     private static InetSocketAddress source(Socket socket) throws IOException {
         int hash = socket.getInetAddress().hashCode();
@@ -118,16 +125,16 @@ final class TcpEncapServer implements Closeable {
                 InetAddress.getByAddress(new byte[] {127, 46, (byte) (hash >> 8), (byte) hash}), 0);
     }
 
-    private void answer(DatagramChannel udp, IkeStream stream, Socket socket) {
-        boolean proven = false;
-        var datagram = ByteBuffer.allocate(IkeStream.DATAGRAM_MAX);
+    private void forwardReplies(DatagramChannel udp, IkeTcpStream stream, Socket socket) {
+        boolean authenticated = false;
+        var datagram = ByteBuffer.allocate(IkeTcpStream.DATAGRAM_MAX);
         try (stream) {
             while (udp.isOpen()) {
                 int length = udp.read(datagram.clear());
                 // An IKE message starts with four zero bytes, and an ESP packet never does (RFC
                 // 3948, 2.2).
-                if (!proven && length > Integer.BYTES && datagram.getInt(0) != 0) {
-                    proven = true;
+                if (!authenticated && length > Integer.BYTES && datagram.getInt(0) != 0) {
+                    authenticated = true;
                     release(socket);
                 }
                 stream.write(datagram.array(), length);

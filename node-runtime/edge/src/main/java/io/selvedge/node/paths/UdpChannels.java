@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -11,27 +11,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Helpers for opening and closing the sockets that {@link Traversal} uses.
- */
+/** Helpers for opening and closing the sockets that {@link NatTraversal} uses. */
 final class UdpChannels {
     private static final Logger LOG = LoggerFactory.getLogger(UdpChannels.class);
 
     private UdpChannels() {}
 
-    static DatagramChannel bound(InetSocketAddress at) throws IOException {
+    static DatagramChannel bound(InetSocketAddress local) throws IOException {
 
         var channel = DatagramChannel.open();
         try {
-            return channel.bind(at);
-        } catch (IOException taken) {
+            return channel.bind(local);
+        } catch (IOException failed) {
             close(channel);
-            throw taken;
+            throw failed;
         }
     }
 
-    static InetSocketAddress of(IkeProbe place) {
-        return new InetSocketAddress(place.address().toInetAddress(), place.port());
+    static InetSocketAddress of(IkeEndpoint endpoint) {
+        return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
     }
 
     static void close(@Nullable Closeable socket) {

@@ -4,7 +4,7 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes IKE daemons with a request for a nonexistent IKE version. Every daemon replies with {@code INVALID_MAJOR_VERSION} and stores no state (RFC 7296, 2.5), so a probe costs each end one small datagram. The socket is opened for the first probe and stays open until {@link #close}.
+ * Probes IKE daemons with a request for a nonexistent IKE version. Every daemon replies with {@code
+ * INVALID_MAJOR_VERSION} and stores no state (RFC 7296, 2.5), so a probe costs each end one small
+ * datagram. The socket is opened for the first probe and stays open until {@link #close}.
  */
 public final class UdpIkeProber implements IkeProber {
     private static final Logger LOG = LoggerFactory.getLogger(UdpIkeProber.class);
 
-    /**
-     * The length of the IKE header (RFC 7296, 3.1). A probe consists of this header only.
-     */
+    /** The length of the IKE header (RFC 7296, 3.1). A probe consists of this header only. */
     static final int HEADER_LENGTH = 28;
 
     private static final int IKE_PORT = 500;
@@ -36,64 +36,60 @@ public final class UdpIkeProber implements IkeProber {
     private static final byte IKE_SA_INIT = 34;
     private static final byte FLAG_INITIATOR = 0x08;
     private static final byte FLAG_RESPONSE = 0x20;
-    private static final int VERSION_AT = 17;
-    private static final int EXCHANGE_AT = 18;
-    private static final int FLAGS_AT = 19;
-    private static final int LENGTH_AT = 24;
+    private static final int VERSION_OFFSET = 17;
+    private static final int EXCHANGE_OFFSET = 18;
+    private static final int FLAGS_OFFSET = 19;
+    private static final int LENGTH_OFFSET = 24;
 
-    /**
-     * The size of the receive buffer, which exceeds the part of a reply that is parsed.
-     */
-    private static final int ANSWER_MAX = 256;
+    /** The size of the receive buffer, which exceeds the part of a reply that is parsed. */
+    private static final int MAX_REPLY_SIZE = 256;
 
-    /**
-     * The maximum number of pending probes. Replies to older probes are ignored.
-     */
-    private static final int AWAITED_MAX = 1_024;
+    /** The maximum number of pending probes. Replies to older probes are ignored. */
+    private static final int MAX_PENDING = 1_024;
 
     private final @Nullable IpAddress source;
-    private final Consumer<IkeProbe> answered;
+    private final Consumer<IkeEndpoint> onReply;
     private final SecureRandom random = new SecureRandom();
 
-    /**
-     * The endpoint of each pending probe, by the SPI that its reply will contain, oldest first.
-     */
-    private final Map<Long, IkeProbe> awaited =
+    /** The endpoint of each pending probe, by the SPI that its reply will contain, oldest first. */
+    private final Map<Long, IkeEndpoint> pending =
             Collections.synchronizedMap(
                     new LinkedHashMap<>() {
                         @Override
-                        protected boolean removeEldestEntry(Map.Entry<Long, IkeProbe> eldest) {
-                            return size() > AWAITED_MAX;
+                        protected boolean removeEldestEntry(Map.Entry<Long, IkeEndpoint> eldest) {
+                            return size() > MAX_PENDING;
                         }
                     });
 
     private @Nullable DatagramChannel channel;
 
     /**
-     * Creates a prober that sends from any local address. {@code onReply} may be called from any thread.
+     * Creates a prober that sends from any local address. {@code onReply} may be called from any
+     * thread.
      */
-    public UdpIkeProber(Consumer<IkeProbe> answered) {
-        this(null, answered);
+    public UdpIkeProber(Consumer<IkeEndpoint> onReply) {
+        this(null, onReply);
     }
 
     /**
-     * Creates a prober that sends from the given local address, or from any local address if {@code source} is null.
+     * Creates a prober that sends from the given local address, or from any local address if {@code
+     * source} is null.
      */
-    public UdpIkeProber(@Nullable IpAddress source, Consumer<IkeProbe> answered) {
+    public UdpIkeProber(@Nullable IpAddress source, Consumer<IkeEndpoint> onReply) {
         this.source = source;
-        this.answered = answered;
+        this.onReply = onReply;
     }
 
     @Override
-    public synchronized void knock(IkeProbe door) {
+    public synchronized void probe(IkeEndpoint endpoint) {
         long spi = random.nextLong() | 1;
-        awaited.put(spi, door);
+        pending.put(spi, endpoint);
         try {
-            var message = message(spi, door.port());
-            var to = new InetSocketAddress(door.address().toInetAddress(), door.port());
+            var message = message(spi, endpoint.port());
+            var to = new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
             channel().send(message, to);
-        } catch (IOException cut) {
-            LOG.atDebug().setCause(cut).log("failed to send an IKE probe to {}", door);
+        } catch (IOException failed) {
+            LOG.atDebug().setCause(failed).log("failed to send an IKE probe to {}", endpoint);
         }
     }
 
@@ -104,26 +100,30 @@ public final class UdpIkeProber implements IkeProber {
                 channel.close();
             }
         } catch (IOException unclean) {
-            LOG.atDebug().setCause(unclean).log("ignoring an error while closing the IKE probe socket");
+            LOG.atDebug()
+                    .setCause(unclean)
+                    .log("ignoring an error while closing the IKE probe socket");
         }
         channel = null;
     }
 
     /**
-     * Builds a probe. On every port other than 500, four zero bytes mark the datagram as IKE rather than ESP (RFC 3948, 2.2).
+     * Builds a probe. On every port other than 500, four zero bytes mark the datagram as IKE rather
+     * than ESP (RFC 3948, 2.2).
      */
     private static ByteBuffer message(long spi, int port) {
         int marker = port == IKE_PORT ? 0 : NON_ESP_MARKER_LENGTH;
         return ByteBuffer.allocate(marker + HEADER_LENGTH)
                 .putLong(marker, spi)
-                .put(marker + VERSION_AT, VERSION_3_0)
-                .put(marker + EXCHANGE_AT, IKE_SA_INIT)
-                .put(marker + FLAGS_AT, FLAG_INITIATOR)
-                .putInt(marker + LENGTH_AT, HEADER_LENGTH);
+                .put(marker + VERSION_OFFSET, VERSION_3_0)
+                .put(marker + EXCHANGE_OFFSET, IKE_SA_INIT)
+                .put(marker + FLAGS_OFFSET, FLAG_INITIATOR)
+                .putInt(marker + LENGTH_OFFSET, HEADER_LENGTH);
     }
 
     /**
-     * Returns the open channel, and reopens it if necessary. The channel is closed when a thread is interrupted while sending a probe.
+     * Returns the open channel, and reopens it if necessary. The channel is closed when a thread is
+     * interrupted while sending a probe.
      */
     private DatagramChannel channel() throws IOException {
         var open = channel;
@@ -132,9 +132,9 @@ public final class UdpIkeProber implements IkeProber {
                     UdpChannels.bound(
                             source == null
                                     ? new InetSocketAddress(0)
-                                    : UdpChannels.of(new IkeProbe(source, 0)));
+                                    : UdpChannels.of(new IkeEndpoint(source, 0)));
             channel = open;
-            DatagramListener.start(open, "ike-prober", ANSWER_MAX, this::receive);
+            DatagramListener.start(open, "ike-prober", MAX_REPLY_SIZE, this::receive);
         }
         return open;
     }
@@ -145,13 +145,13 @@ public final class UdpIkeProber implements IkeProber {
             return;
         }
         var message = ByteBuffer.wrap(datagram.toArray());
-        var door = awaited.get(message.getLong(marker));
-        if (door != null
-                && (message.get(marker + FLAGS_AT) & FLAG_RESPONSE) != 0
-                && door.port() == from.getPort()
-                && door.address().equals(IpAddress.of(from.getAddress().getAddress()))) {
-            awaited.remove(message.getLong(marker));
-            answered.accept(door);
+        var endpoint = pending.get(message.getLong(marker));
+        if (endpoint != null
+                && (message.get(marker + FLAGS_OFFSET) & FLAG_RESPONSE) != 0
+                && endpoint.port() == from.getPort()
+                && endpoint.address().equals(IpAddress.of(from.getAddress().getAddress()))) {
+            pending.remove(message.getLong(marker));
+            onReply.accept(endpoint);
         }
     }
 }

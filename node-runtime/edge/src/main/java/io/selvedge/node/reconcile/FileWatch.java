@@ -10,7 +10,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Notifies a listener when a file or directory is modified, created or deleted. It uses polling, which also works for directories that do not exist yet or are replaced.
+ * Notifies a listener when a file or directory is modified, created or deleted. It uses polling,
+ * which also works for directories that do not exist yet or are replaced.
  */
 public final class FileWatch implements AutoCloseable {
     private final Thread thread;
@@ -18,19 +19,19 @@ public final class FileWatch implements AutoCloseable {
     /**
      * Starts polling the paths. The listener runs on the polling thread, at most once per interval.
      */
-    public FileWatch(List<Path> paths, Duration pause, Runnable listener) {
+    public FileWatch(List<Path> paths, Duration interval, Runnable listener) {
         var first = stamps(paths);
         thread =
                 Thread.ofVirtual()
                         .name("file-watch")
-                        .start(() -> watch(paths, first, pause, listener));
+                        .start(() -> watch(paths, first, interval, listener));
     }
 
     private static void watch(
-            List<Path> paths, List<Object> first, Duration pause, Runnable listener) {
+            List<Path> paths, List<Object> first, Duration interval, Runnable listener) {
         try {
             for (var known = first; ; ) {
-                Thread.sleep(pause);
+                Thread.sleep(interval);
                 var now = stamps(paths);
                 if (!now.equals(known)) {
                     known = now;

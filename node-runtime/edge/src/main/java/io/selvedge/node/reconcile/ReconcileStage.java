@@ -10,27 +10,32 @@ import java.util.SortedMap;
 import java.util.function.Function;
 
 /**
- * One stage of a reconcile pass: a driver, and the function that extracts the driver's desired resources from a plan.
- * @param closes whether the stage prevents pod traffic from leaking, so that pods and tunnels must not be enabled while it fails
+ * One stage of a reconcile pass: a driver, and the function that extracts the driver's desired
+ * resources from a plan.
+ *
+ * @param isProtective whether the stage prevents pod traffic from leaking, so that pods and tunnels
+ *     must not be enabled while it fails
  */
 public record ReconcileStage<R extends Resource>(
         String name,
-        boolean closes,
+        boolean isProtective,
         Driver<R> driver,
-        Function<Plan, SortedMap<String, Planned<R>>> wanted) {
+        Function<Plan, SortedMap<String, Planned<R>>> desired) {
     /**
-     * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are enabled, such as the routes or the firewall.
+     * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are
+     * enabled, such as the routes or the firewall.
      */
-    public static <R extends Resource> ReconcileStage<R> closing(
-            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> wanted) {
-        return new ReconcileStage<>(name, true, driver, wanted);
+    public static <R extends Resource> ReconcileStage<R> protective(
+            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> desired) {
+        return new ReconcileStage<>(name, true, driver, desired);
     }
 
     /**
-     * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or IPsec configuration.
+     * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or
+     * IPsec configuration.
      */
-    public static <R extends Resource> ReconcileStage<R> opening(
-            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> wanted) {
-        return new ReconcileStage<>(name, false, driver, wanted);
+    public static <R extends Resource> ReconcileStage<R> dependent(
+            String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> desired) {
+        return new ReconcileStage<>(name, false, driver, desired);
     }
 }

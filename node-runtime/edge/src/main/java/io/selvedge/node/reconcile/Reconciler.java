@@ -18,100 +18,103 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies a plan to the host stage by stage, in an order that fails closed: the routes and the firewall are in place before a pod can be created or a tunnel established.
- * <p>While a protective stage fails, the dependent stages are skipped. The failure of any other stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
+ * Applies a plan to the host stage by stage, in an order that fails closed: the routes and the
+ * firewall are in place before a pod can be created or a tunnel established.
+ *
+ * <p>While a protective stage fails, the dependent stages are skipped. The failure of any other
+ * stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
  */
 public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
-    /**
-     * The maximum number of resource keys in a log line.
-     */
+    /** The maximum number of resource keys in a log line. */
     private static final int LOGGED_MAX = 100;
 
-    private final List<ReconcileStage<?>> parts;
+    private final List<ReconcileStage<?>> stages;
     private final OperationLedger ledger;
     private final Faults faults;
     private final Heartbeats heartbeats;
     private final InstantSource clock;
 
-    /**
-     * Creates a reconciler that runs the stages in the given order.
-     */
+    /** Creates a reconciler that runs the stages in the given order. */
     public Reconciler(
-            List<ReconcileStage<?>> parts,
+            List<ReconcileStage<?>> stages,
             OperationLedger ledger,
             Faults faults,
             Heartbeats heartbeats,
             InstantSource clock) {
         this.heartbeats = heartbeats;
-        this.parts = List.copyOf(parts);
+        this.stages = List.copyOf(stages);
         this.ledger = ledger;
         this.faults = faults;
         this.clock = clock;
-        this.parts.forEach(part -> ledger.open(part.driver().name()));
+        this.stages.forEach(stage -> ledger.register(stage.driver().name()));
     }
 
     /**
      * Runs one reconcile pass. If it returns normally, the routes and the firewall match the plan.
-     * @param drift whether this plan has been applied before, so that any difference is a change made by another program
-     * @return whether the whole plan was applied; false if a dependent stage failed while the other stages work
-     * @throws IOException if a protective stage failed, in which case the dependent stages were skipped
+     *
+     * @param drift whether this plan has been applied before, so that any difference is a change
+     *     made by another program
+     * @return whether the whole plan was applied; false if a dependent stage failed while the other
+     *     stages work
+     * @throws IOException if a protective stage failed, in which case the dependent stages were
+     *     skipped
      */
     public boolean reconcile(Plan plan, boolean drift) throws IOException {
-        var open = new ArrayList<String>();
-        boolean whole = true;
-        for (var part : parts) {
-            if (open.isEmpty() || part.closes()) {
-                var failure = attempt(part, plan, drift);
-                whole &= failure == null;
-                if (failure != null && part.closes()) {
-                    open.add(part.name() + ": " + failure);
+        var protectiveFailures = new ArrayList<String>();
+        boolean complete = true;
+        for (var stage : stages) {
+            if (protectiveFailures.isEmpty() || stage.isProtective()) {
+                var failure = attempt(stage, plan, drift);
+                complete &= failure == null;
+                if (failure != null && stage.isProtective()) {
+                    protectiveFailures.add(stage.name() + ": " + failure);
                 }
             }
         }
-        if (!open.isEmpty()) {
-            throw new IOException(String.join("; ", open));
+        if (!protectiveFailures.isEmpty()) {
+            throw new IOException(String.join("; ", protectiveFailures));
         }
-        return whole;
+        return complete;
     }
 
-    /**
-     * Runs one stage, and returns the error message, or null on success.
-     */
-    private @Nullable String attempt(ReconcileStage<?> part, Plan plan, boolean drift) {
+    /** Runs one stage, and returns the error message, or null on success. */
+    private @Nullable String attempt(ReconcileStage<?> stage, Plan plan, boolean drift) {
         heartbeats.beat("machine");
         try {
-            bring(part, plan, drift);
-            var hindrance = part.driver().hindrance();
-            if (hindrance == null) {
-                faults.clear(part.name());
+            applyStage(stage, plan, drift);
+            var conflict = stage.driver().findConflict();
+            if (conflict == null) {
+                faults.clear(stage.name());
             } else {
-                faults.say(part.name(), hindrance);
+                faults.raise(stage.name(), conflict);
             }
             return null;
-        } catch (IOException refused) {
-            var why = String.valueOf(refused.getMessage());
-            faults.say(part.name(), why);
-            return why;
+        } catch (IOException failed) {
+            var message = String.valueOf(failed.getMessage());
+            faults.raise(stage.name(), message);
+            return message;
         } catch (RuntimeException bug) {
-            LOG.atError().setCause(bug).log("unexpected exception in reconcile stage {}", part.name());
-            var why = "internal error, see the node's log: " + bug;
-            faults.say(part.name(), why);
-            return why;
+            LOG.atError()
+                    .setCause(bug)
+                    .log("unexpected exception in reconcile stage {}", stage.name());
+            var message = "internal error, see the node's log: " + bug;
+            faults.raise(stage.name(), message);
+            return message;
         } finally {
-            heartbeats.rest("machine");
+            heartbeats.markIdle("machine");
         }
     }
 
-    private <R extends Resource> void bring(ReconcileStage<R> part, Plan plan, boolean drift)
+    private <R extends Resource> void applyStage(ReconcileStage<R> stage, Plan plan, boolean drift)
             throws IOException {
-        var driver = part.driver();
-        var diff = Diff.between(driver.observe(), part.wanted().apply(plan));
+        var driver = stage.driver();
+        var diff = Diff.between(driver.observe(), stage.desired().apply(plan));
         if (diff.isEmpty()) {
             return;
         }
-        var cause = (drift ? OperationLedger.DRIFT : "") + cause(diff);
+        var cause = (drift ? OperationLedger.DRIFT_PREFIX : "") + cause(diff);
         LOG.atInfo()
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", cause)
@@ -119,7 +122,7 @@ public final class Reconciler {
                 .addKeyValue("remove", diff.remove().stream().limit(LOGGED_MAX).toList())
                 .addKeyValue("operations", diff.size())
                 .log("reconcile");
-        ledger.note(driver.name(), diff.size(), cause, clock.instant());
+        ledger.add(driver.name(), diff.size(), cause, clock.instant());
         driver.apply(diff);
     }
 

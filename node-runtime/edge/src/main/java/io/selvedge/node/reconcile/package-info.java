@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The reconciler, which applies plans to the host: it reads the actual state through the drivers and applies only the difference. {@link io.selvedge.node.reconcile.MachineActor} is the entry point.
+ * The reconciler, which applies plans to the host: it reads the actual state through the drivers
+ * and applies only the difference. {@link io.selvedge.node.reconcile.ReconcileActor} is the entry
+ * point.
  */
 @NullMarked
 package io.selvedge.node.reconcile;

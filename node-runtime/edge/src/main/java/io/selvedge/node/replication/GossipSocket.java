@@ -21,14 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A UDP socket for gossip and report datagrams between fabric addresses, which are only routed through tunnels. A datagram that cannot be sent is dropped.
- * <p>If another program uses the port, the socket raises a fault, drops all datagrams and retries the bind every second. The socket also rebinds if an interrupt of a sending thread has closed the channel. Thread-safe.
+ * A UDP socket for gossip and report datagrams between fabric addresses, which are only routed
+ * through tunnels. A datagram that cannot be sent is dropped.
+ *
+ * <p>If another program uses the port, the socket raises a fault, drops all datagrams and retries
+ * the bind every second. The socket also rebinds if an interrupt of a sending thread has closed the
+ * channel. Thread-safe.
  */
 public final class GossipSocket implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    private final InetSocketAddress own;
+    private final InetSocketAddress localAddress;
     private final String name;
     private final BiConsumer<IpAddress, Bytes> received;
     private final Faults faults;
@@ -36,11 +40,11 @@ public final class GossipSocket implements Transport {
     private boolean closed;
 
     private GossipSocket(
-            InetSocketAddress own,
+            InetSocketAddress localAddress,
             String name,
             BiConsumer<IpAddress, Bytes> received,
             Faults faults) {
-        this.own = own;
+        this.localAddress = localAddress;
         this.name = name;
         this.received = received;
         this.faults = faults;
@@ -48,29 +52,32 @@ public final class GossipSocket implements Transport {
 
     /**
      * Binds to the fabric address and starts listening, either now or as soon as the port is free.
-     * @param name the name of the listener thread, and of the fault that is raised while the bind fails
-     * @param received receives the sender and the content of each datagram, on the socket's own thread
+     *
+     * @param name the name of the listener thread, and of the fault that is raised while the bind
+     *     fails
+     * @param received receives the sender and the content of each datagram, on the socket's own
+     *     thread
      */
     public static GossipSocket open(
-            IpAddress own,
+            IpAddress localAddress,
             int port,
             String name,
             BiConsumer<IpAddress, Bytes> received,
             Faults faults) {
-        var address = new InetSocketAddress(own.toInetAddress(), port);
+        var address = new InetSocketAddress(localAddress.toInetAddress(), port);
         var socket = new GossipSocket(address, name, received, faults);
         if (!socket.bind()) {
-            socket.bindSoon();
+            socket.bindInBackground();
         }
         return socket;
     }
 
-    private void bindSoon() {
+    private void bindInBackground() {
         Thread.ofVirtual()
                 .name(name + "-binds")
                 .start(() -> {
                     while (!bind()) {
-                        LockSupport.parkNanos(PAUSE.toNanos());
+                        LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
                     }
                 });
     }
@@ -78,12 +85,13 @@ public final class GossipSocket implements Transport {
     private synchronized void replace(DatagramChannel gone) {
         if (gone.equals(channel) && !closed) {
             channel = null;
-            bindSoon();
+            bindInBackground();
         }
     }
 
     /**
-     * Tries to bind the socket. Returns true if it is now bound or has been closed, so that no retry is needed.
+     * Tries to bind the socket. Returns true if it is now bound or has been closed, so that no
+     * retry is needed.
      */
     private synchronized boolean bind() {
         if (closed) {
@@ -92,10 +100,10 @@ public final class GossipSocket implements Transport {
         try {
             var opened = DatagramChannel.open();
             try {
-                opened.bind(own);
-            } catch (IOException taken) {
+                opened.bind(localAddress);
+            } catch (IOException bindFailed) {
                 opened.close();
-                throw taken;
+                throw bindFailed;
             }
             DatagramListener.start(
                     opened,
@@ -107,14 +115,15 @@ public final class GossipSocket implements Transport {
             channel = opened;
             faults.clear(name);
             return true;
-        } catch (IOException taken) {
-            faults.say(
+        } catch (IOException bindFailed) {
+            faults.raise(
                     name,
-                    ("cannot bind UDP port %d on %s: %s; stop the program that uses" + " the port (find it with 'ss -lunp')")
+                    ("cannot bind UDP port %d on %s: %s; stop the program that uses"
+                                    + " the port (find it with 'ss -lunp')")
                             .formatted(
-                                    own.getPort(),
-                                    own.getAddress().getHostAddress(),
-                                    taken.getMessage()));
+                                    localAddress.getPort(),
+                                    localAddress.getAddress().getHostAddress(),
+                                    bindFailed.getMessage()));
             return false;
         }
     }
@@ -128,11 +137,13 @@ public final class GossipSocket implements Transport {
         try {
             open.send(
                     ByteBuffer.wrap(datagram.toArray()),
-                    new InetSocketAddress(to.toInetAddress(), own.getPort()));
+                    new InetSocketAddress(to.toInetAddress(), localAddress.getPort()));
         } catch (ClosedChannelException interrupted) {
             replace(open);
         } catch (IOException lost) {
-            LOG.atDebug().addKeyValue("to", to).log("failed to send a datagram: {}", lost.getMessage());
+            LOG.atDebug()
+                    .addKeyValue("to", to)
+                    .log("failed to send a datagram: {}", lost.getMessage());
         }
     }
 

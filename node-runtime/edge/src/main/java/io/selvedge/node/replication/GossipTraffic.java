@@ -3,12 +3,10 @@
 package io.selvedge.node.replication;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.node.status.StatusRegistry.Gossiped;
+import io.selvedge.node.status.StatusRegistry.GossipStats;
 import io.selvedge.replication.index.RecordSet;
 
-/**
- * Counts the gossip datagrams and bytes that a node sends and receives. Not thread-safe.
- */
+/** Counts the gossip datagrams and bytes that a node sends and receives. Not thread-safe. */
 final class GossipTraffic {
     private long sent;
     private long sentBytes;
@@ -28,8 +26,8 @@ final class GossipTraffic {
     /**
      * Returns the traffic counters together with the current number and size of the stored records.
      */
-    Gossiped beside(RecordSet records) {
-        return new Gossiped(
+    GossipStats snapshot(RecordSet records) {
+        return new GossipStats(
                 records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);
     }
 }

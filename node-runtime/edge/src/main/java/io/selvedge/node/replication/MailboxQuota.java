@@ -10,17 +10,18 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limits the bytes that wait in an actor's mailbox, in total and per sender, so that no sender can crowd out the others. Thread-safe: socket threads call {@link #enter}, and the actor calls {@link #leave}.
+ * Limits the bytes that wait in an actor's mailbox, in total and per sender, so that no sender can
+ * crowd out the others. Thread-safe: socket threads call {@link #tryAcquire}, and the actor calls
+ * {@link #release}.
+ *
  * @param <S> the type that identifies a sender
  */
 final class MailboxQuota<S> {
-    /**
-     * The approximate heap overhead of a message in addition to its payload, in bytes.
-     */
+    /** The approximate heap overhead of a message in addition to its payload, in bytes. */
     private static final int OVERHEAD = 256;
 
-    private static final Duration LATE = Duration.ofMillis(500);
-    private static final Duration STALE = Duration.ofSeconds(10);
+    private static final Duration LATE_AFTER = Duration.ofMillis(500);
+    private static final Duration STALE_AFTER = Duration.ofSeconds(10);
 
     private final Map<S, Integer> waiting = new HashMap<>();
     private int bytes;
@@ -29,9 +30,10 @@ final class MailboxQuota<S> {
     private long shed;
 
     /**
-     * Reserves space for a message of the given size in bytes. Returns false if the message exceeds a quota and must be dropped.
+     * Reserves space for a message of the given size in bytes. Returns false if the message exceeds
+     * a quota and must be dropped.
      */
-    synchronized boolean enter(S from, int size) {
+    synchronized boolean tryAcquire(S from, int size) {
         int cost = size + OVERHEAD;
         int known = waiting.getOrDefault(from, 0);
         if (known + cost > FloodLimits.MAX_SENDER_MAILBOX_BYTES
@@ -45,18 +47,14 @@ final class MailboxQuota<S> {
         return true;
     }
 
-    /**
-     * Counts a dropped message.
-     */
+    /** Counts a dropped message. */
     synchronized void shed() {
         overrun++;
         shed++;
     }
 
-    /**
-     * Releases the space of a message that the actor has taken from the mailbox.
-     */
-    synchronized void leave(S from, int size) {
+    /** Releases the space of a message that the actor has taken from the mailbox. */
+    synchronized void release(S from, int size) {
         int cost = size + OVERHEAD;
         waiting.computeIfPresent(from, (_, known) -> known > cost ? known - cost : null);
         bytes = Math.max(0, bytes - cost);
@@ -64,15 +62,20 @@ final class MailboxQuota<S> {
     }
 
     /**
-     * Returns whether a dequeued message has waited too long and should be dropped, and counts it if so.
-     * <p>Under a long backlog, late messages that would start a new exchange are dropped, so that running exchanges can finish. Very old responses are dropped too, because they would only cause more requests.
-     * @param opens returns whether the message starts a new exchange
+     * Returns whether a dequeued message has waited too long and should be dropped, and counts it
+     * if so.
+     *
+     * <p>Under a long backlog, late messages that would start a new exchange are dropped, so that
+     * running exchanges can finish. Very old responses are dropped too, because they would only
+     * cause more requests.
+     *
+     * @param startsExchange returns whether the message starts a new exchange
      */
-    synchronized boolean isTooLate(Duration waited, BooleanSupplier opens) {
+    synchronized boolean isTooLate(Duration waited, BooleanSupplier startsExchange) {
         boolean late =
                 backlog().isLong()
-                        && waited.compareTo(LATE) > 0
-                        && (waited.compareTo(STALE) > 0 || opens.getAsBoolean());
+                        && waited.compareTo(LATE_AFTER) > 0
+                        && (waited.compareTo(STALE_AFTER) > 0 || startsExchange.getAsBoolean());
         if (late) {
             shed();
         }
@@ -83,9 +86,7 @@ final class MailboxQuota<S> {
         return new Backlog(messages, shed);
     }
 
-    /**
-     * Returns the number of messages dropped since the last call.
-     */
+    /** Returns the number of messages dropped since the last call. */
     synchronized int takeOverrun() {
         int taken = overrun;
         overrun = 0;

@@ -9,24 +9,26 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Remembers recently accepted LAN announcements, so that replays can be dropped before they use up the mailbox quota of new announcements. Not thread-safe.
+ * Remembers recently accepted LAN announcements, so that replays can be dropped before they use up
+ * the mailbox quota of new announcements. Not thread-safe.
  */
 final class ReplayCache {
     /**
-     * The time for which an announcement is remembered, which is shorter than a node's announcement interval.
+     * The time for which an announcement is remembered, which is shorter than a node's announcement
+     * interval.
      */
-    static final Duration LATELY = Duration.ofSeconds(5);
+    static final Duration TTL = Duration.ofSeconds(5);
 
-    private static final int MAX = 4_096;
+    private static final int CAPACITY = 4_096;
 
-    private final BoundedCache<Bytes, Instant> taken = new BoundedCache<>(MAX);
+    private final BoundedCache<Bytes, Instant> accepted = new BoundedCache<>(CAPACITY);
 
-    boolean hold(Bytes announcement, Instant now) {
-        var at = taken.get(Sha256.of(announcement));
-        return at != null && Duration.between(at, now).compareTo(LATELY) < 0;
+    boolean contains(Bytes announcement, Instant now) {
+        var at = accepted.get(Sha256.of(announcement));
+        return at != null && Duration.between(at, now).compareTo(TTL) < 0;
     }
 
     void add(Bytes announcement, Instant now) {
-        taken.put(Sha256.of(announcement), now);
+        accepted.put(Sha256.of(announcement), now);
     }
 }

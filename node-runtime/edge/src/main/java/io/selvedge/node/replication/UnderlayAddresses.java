@@ -28,11 +28,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the host's underlay addresses, prefixes and routes, excluding the interfaces that Selvedge created.
+ * Reads the host's underlay addresses, prefixes and routes, excluding the interfaces that Selvedge
+ * created.
  */
 public final class UnderlayAddresses {
     /**
-     * The IPv4 routes of the main routing table (see proc(5)). The constants below describe its columns.
+     * The IPv4 routes of the main routing table (see proc(5)). The constants below describe its
+     * columns.
      */
     private static final Path ROUTES = Path.of("/proc/net/route");
 
@@ -43,9 +45,7 @@ public final class UnderlayAddresses {
     private static final int METRIC = 6;
     private static final int MASK = 7;
 
-    /**
-     * The IPv6 routes of all routing tables, with all numbers in hexadecimal.
-     */
+    /** The IPv6 routes of all routing tables, with all numbers in hexadecimal. */
     private static final Path ROUTES_IPV6 = Path.of("/proc/net/ipv6_route");
 
     private static final int PREFIX_LENGTH = 1;
@@ -54,43 +54,45 @@ public final class UnderlayAddresses {
     private static final int FLAGS = 8;
     private static final int DEVICE = 9;
 
-    /**
-     * The flags RTF_REJECT and RTF_LOCAL from linux/ipv6_route.h.
-     */
-    private static final int NO_WAY_OUT = 0x0200 | 0x80000000;
+    /** The flags RTF_REJECT and RTF_LOCAL from linux/ipv6_route.h. */
+    private static final int REJECT_OR_LOCAL = 0x0200 | 0x80000000;
 
     private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
     private static final int ADDRESS_FLAGS = 4;
 
     /**
-     * The flags IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED and IFA_F_TENTATIVE from linux/if_addr.h.
+     * The flags IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED and IFA_F_TENTATIVE from
+     * linux/if_addr.h.
      */
-    private static final int UNFIT = 0x01 | 0x08 | 0x20 | 0x40;
+    private static final int UNSTABLE_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
 
-    private final Set<String> ownDevices;
+    private final Set<String> managedDevices;
 
-    private UnderlayAddresses(Set<String> ownDevices) {
-        this.ownDevices = Set.copyOf(ownDevices);
+    private UnderlayAddresses(Set<String> managedDevices) {
+        this.managedDevices = Set.copyOf(managedDevices);
     }
 
-    public static UnderlayAddresses besides(NodeSettings settings) {
-        return new UnderlayAddresses(settings.ownDevices());
+    public static UnderlayAddresses of(NodeSettings settings) {
+        return new UnderlayAddresses(settings.managedDevices());
     }
 
     /**
-     * Returns the host's networks: the prefixes of its addresses, and on-link routes such as those of a VPN. Single-address prefixes are excluded.
+     * Returns the host's networks: the prefixes of its addresses, and on-link routes such as those
+     * of a VPN. Single-address prefixes are excluded.
      */
     public HostNetwork prefixes() throws IOException {
         var routes = Files.readAllLines(ROUTES);
         var routesOfIpv6 = routesOfIpv6();
-        var prefixes = onLink(routes, ownDevices);
-        prefixes.addAll(onLinkOfIpv6(routesOfIpv6, ownDevices));
+        var prefixes = onLink(routes, managedDevices);
+        prefixes.addAll(onLinkOfIpv6(routesOfIpv6, managedDevices));
         for (var device : NetworkInterface.networkInterfaces().toList()) {
-            if (device.isUp() && !device.isLoopback() && !ownDevices.contains(device.getName())) {
+            if (device.isUp()
+                    && !device.isLoopback()
+                    && !managedDevices.contains(device.getName())) {
                 for (var each : device.getInterfaceAddresses()) {
                     var address = IpAddress.of(each.getAddress().getAddress());
                     int length = each.getNetworkPrefixLength();
-                    if (address.isOfUseToOthers() && length < address.bits()) {
+                    if (address.isRoutable() && length < address.bits()) {
                         prefixes.add(Cidr.of(address, length));
                     }
                 }
@@ -100,14 +102,15 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * Returns the default routes whose interfaces are up and have a usable address. Within each IP family, the route with the lowest metric comes first.
+     * Returns the default routes whose interfaces are up and have a usable address. Within each IP
+     * family, the route with the lowest metric comes first.
      */
     public List<Uplink> uplinks() throws IOException {
         var uplinks = new ArrayList<Uplink>();
-        var unfit = unfit();
+        var unstableAddresses = unstableAddresses();
         for (var route : defaults(Files.readAllLines(ROUTES), routesOfIpv6())) {
             var device =
-                    ownDevices.contains(route.device())
+                    managedDevices.contains(route.device())
                             ? null
                             : NetworkInterface.getByName(route.device());
             if (device != null && device.isUp()) {
@@ -116,8 +119,8 @@ public final class UnderlayAddresses {
                         .map(inet -> IpAddress.of(inet.getAddress()))
                         .filter(address ->
                                 address.isV6() == route.v6()
-                                        && address.isOfUseToOthers()
-                                        && !unfit.contains(address))
+                                        && address.isRoutable()
+                                        && !unstableAddresses.contains(address))
                         .min(
                                 Comparator.comparing((IpAddress address) ->
                                                 router == null
@@ -136,28 +139,27 @@ public final class UnderlayAddresses {
         return uplinks;
     }
 
-    /**
-     * Returns the IPv6 addresses that are unsuitable as a long-lived source address.
-     */
-    private static Set<IpAddress> unfit() throws IOException {
+    /** Returns the IPv6 addresses that are unsuitable as a long-lived source address. */
+    private static Set<IpAddress> unstableAddresses() throws IOException {
         return Files.notExists(ADDRESSES_IPV6)
                 ? Set.of()
                 : Files.readAllLines(ADDRESSES_IPV6).stream()
                         .map(line -> line.split(" +", -1))
-                        .filter(field -> (Integer.parseInt(field[ADDRESS_FLAGS], 16) & UNFIT) != 0)
+                        .filter(field ->
+                                (Integer.parseInt(field[ADDRESS_FLAGS], 16) & UNSTABLE_FLAGS) != 0)
                         .map(field -> addressOfIpv6(field[0]))
                         .collect(Collectors.toSet());
     }
 
-    record Default(boolean v6, long metric, String device, @Nullable IpAddress router) {}
+    record DefaultRoute(boolean v6, long metric, String device, @Nullable IpAddress router) {}
 
-    static List<Default> defaults(List<String> routes, List<String> routesOfIpv6) {
-        var all = new ArrayList<Default>();
+    static List<DefaultRoute> defaults(List<String> routes, List<String> routesOfIpv6) {
+        var all = new ArrayList<DefaultRoute>();
         for (var line : routes) {
             var field = line.split("\t", -1);
             if (field.length > MASK && field[MASK].equals(NONE) && !field[0].equals("*")) {
                 all.add(
-                        new Default(
+                        new DefaultRoute(
                                 false,
                                 Long.parseLong(field[METRIC]),
                                 field[0],
@@ -168,10 +170,10 @@ public final class UnderlayAddresses {
             var field = line.split(" +", -1);
             if (field.length > DEVICE
                     && field[PREFIX_LENGTH].equals("00")
-                    && !isByUplink(field)
-                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0) {
+                    && !isUplinkRoute(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & REJECT_OR_LOCAL) == 0) {
                 all.add(
-                        new Default(
+                        new DefaultRoute(
                                 true,
                                 Long.parseLong(field[METRIC_IPV6], 16),
                                 field[DEVICE],
@@ -181,7 +183,7 @@ public final class UnderlayAddresses {
             }
         }
 
-        all.sort(Comparator.comparing(Default::v6).thenComparingLong(Default::metric));
+        all.sort(Comparator.comparing(DefaultRoute::v6).thenComparingLong(DefaultRoute::metric));
         return all;
     }
 
@@ -190,7 +192,8 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * Returns the gateway for each routed prefix except the default routes. Of several routes to a prefix the first is used, because the kernel lists the best route first.
+     * Returns the gateway for each routed prefix except the default routes. Of several routes to a
+     * prefix the first is used, because the kernel lists the best route first.
      */
     static SortedMap<Cidr, HostNetwork.Router> routers(
             List<String> routes, List<String> routesOfIpv6) {
@@ -208,7 +211,7 @@ public final class UnderlayAddresses {
             var field = line.split(" +", -1);
             if (field.length > DEVICE
                     && field[NEXT_HOP].chars().anyMatch(digit -> digit != '0')
-                    && !isByUplink(field)) {
+                    && !isUplinkRoute(field)) {
                 routers.putIfAbsent(
                         Cidr.of(
                                 addressOfIpv6(field[0]),
@@ -221,9 +224,10 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * Returns whether an IPv6 route is one of Selvedge's uplink routes, which the kernel lists together with the host's routes.
+     * Returns whether an IPv6 route is one of Selvedge's uplink routes, which the kernel lists
+     * together with the host's routes.
      */
-    private static boolean isByUplink(String[] route) {
+    private static boolean isUplinkRoute(String[] route) {
         return Long.parseLong(route[METRIC_IPV6], 16) == HostConfig.UPLINK_METRIC;
     }
 
@@ -231,10 +235,8 @@ public final class UnderlayAddresses {
         return IpAddress.of(HexFormat.of().parseHex(hex));
     }
 
-    /**
-     * Returns the prefixes of the IPv4 on-link routes, excluding unreachable routes.
-     */
-    static SortedSet<Cidr> onLink(List<String> routes, Set<String> ownDevices) {
+    /** Returns the prefixes of the IPv4 on-link routes, excluding unreachable routes. */
+    static SortedSet<Cidr> onLink(List<String> routes, Set<String> managedDevices) {
         var prefixes = new TreeSet<Cidr>();
         for (var line : routes) {
             var field = line.split("\t", -1);
@@ -242,7 +244,7 @@ public final class UnderlayAddresses {
                     && field[GATEWAY].equals(NONE)
                     && !field[DESTINATION].equals(NONE)
                     && !field[0].equals("*")
-                    && !ownDevices.contains(field[0])) {
+                    && !managedDevices.contains(field[0])) {
                 int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
                 if (length < Integer.SIZE) {
                     prefixes.add(Cidr.of(address(field[DESTINATION]), length));
@@ -252,18 +254,18 @@ public final class UnderlayAddresses {
         return prefixes;
     }
 
-    static SortedSet<Cidr> onLinkOfIpv6(List<String> routes, Set<String> ownDevices) {
+    static SortedSet<Cidr> onLinkOfIpv6(List<String> routes, Set<String> managedDevices) {
         var prefixes = new TreeSet<Cidr>();
         for (var line : routes) {
             var field = line.split(" +", -1);
             if (field.length > DEVICE
                     && field[NEXT_HOP].chars().allMatch(digit -> digit == '0')
-                    && !isByUplink(field)
-                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & NO_WAY_OUT) == 0
-                    && !ownDevices.contains(field[DEVICE])) {
+                    && !isUplinkRoute(field)
+                    && (Integer.parseUnsignedInt(field[FLAGS], 16) & REJECT_OR_LOCAL) == 0
+                    && !managedDevices.contains(field[DEVICE])) {
                 int length = Integer.parseInt(field[PREFIX_LENGTH], 16);
                 var address = addressOfIpv6(field[0]);
-                if (length > 0 && length < address.bits() && address.isOfUseToOthers()) {
+                if (length > 0 && length < address.bits() && address.isRoutable()) {
                     prefixes.add(Cidr.of(address, length));
                 }
             }
@@ -272,7 +274,8 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a hexadecimal integer in host byte order.
+     * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a
+     * hexadecimal integer in host byte order.
      */
     private static IpAddress address(String hex) {
         int number = Integer.parseUnsignedInt(hex, 16);
@@ -280,13 +283,13 @@ public final class UnderlayAddresses {
         return IpAddress.of(bytes.putInt(number).array());
     }
 
-    /**
-     * Returns the host's current underlay addresses in sorted order.
-     */
-    List<IpAddress> now() throws SocketException {
+    /** Returns the host's current underlay addresses in sorted order. */
+    List<IpAddress> addresses() throws SocketException {
         var addresses = new TreeSet<IpAddress>();
         for (var device : NetworkInterface.networkInterfaces().toList()) {
-            if (device.isUp() && !device.isLoopback() && !ownDevices.contains(device.getName())) {
+            if (device.isUp()
+                    && !device.isLoopback()
+                    && !managedDevices.contains(device.getName())) {
                 device.inetAddresses()
                         .map(inet -> IpAddress.of(inet.getAddress()))
                         .forEach(addresses::add);

@@ -9,49 +9,53 @@ import java.time.Instant;
 
 /**
  * Debounces view updates while records arrive in bulk. A single change is never delayed.
- * <p>The cost of processing a view grows with the size of the fabric, however small the change is, so processing every view while thousands of records arrive would starve other work. Times are monotonic milliseconds. Not thread-safe.
+ *
+ * <p>The cost of processing a view grows with the size of the fabric, however small the change is,
+ * so processing every view while thousands of records arrive would starve other work. Times are
+ * monotonic milliseconds. Not thread-safe.
  */
 final class ViewDebouncer {
     /**
-     * The number of records that may arrive in a burst before debouncing starts. The allowance refills at {@link #PER_SECOND}.
+     * The number of records that may arrive in a burst before debouncing starts. The allowance
+     * refills at {@link #PER_SECOND}.
      */
-    static final int AT_ONCE = 32;
+    static final int BURST = 32;
 
     static final int PER_SECOND = 4;
 
     /**
-     * The debounce interval per node in the view, which is about five times the processing cost per node.
+     * The debounce interval per node in the view, which is about five times the processing cost per
+     * node.
      */
     private static final long MILLIS_PER_NODE = 4;
 
     private static final long MILLIS_MAX = 5_000;
 
-    /**
-     * The minimum debounce interval. Shorter delays have no benefit and are skipped.
-     */
+    /** The minimum debounce interval. Shorter delays have no benefit and are skipped. */
     private static final long MILLIS_MIN = 250;
 
     /** Stored records drain this bucket. Views are debounced while it is less than half full. */
     private final TokenBucket recent =
-            new TokenBucket(new Rate(PER_SECOND, 1, 2 * AT_ONCE), Instant.EPOCH);
+            new TokenBucket(new Rate(PER_SECOND, 1, 2 * BURST), Instant.EPOCH);
 
-    private long toldAt = Long.MIN_VALUE / 2;
+    private long publishedAt = Long.MIN_VALUE / 2;
 
     void stored(int records, long now) {
         recent.drain(records, Instant.ofEpochMilli(now));
     }
 
-    void told(long now) {
-        toldAt = now;
+    void published(long now) {
+        publishedAt = now;
     }
 
     /**
-     * Returns the time to wait for further changes before publishing a view with the given number of nodes, or zero to publish it now.
+     * Returns the time to wait for further changes before publishing a view with the given number
+     * of nodes, or zero to publish it now.
      */
-    Duration pause(int nodes, long now) {
-        long between = Math.min(nodes * MILLIS_PER_NODE, MILLIS_MAX);
-        boolean bulk = recent.millisUntil(AT_ONCE, Instant.ofEpochMilli(now)) > 0;
+    Duration delay(int nodes, long now) {
+        long interval = Math.min(nodes * MILLIS_PER_NODE, MILLIS_MAX);
+        boolean bulk = recent.millisUntil(BURST, Instant.ofEpochMilli(now)) > 0;
         return Duration.ofMillis(
-                bulk && between >= MILLIS_MIN ? Math.max(0, toldAt + between - now) : 0);
+                bulk && interval >= MILLIS_MIN ? Math.max(0, publishedAt + interval - now) : 0);
     }
 }

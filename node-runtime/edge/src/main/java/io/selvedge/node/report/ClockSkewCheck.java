@@ -9,49 +9,52 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that the host's clock differs significantly from the time reported by the cloud. Until the cloud has reported a time, it only detects a clock that is earlier than the last timestamp on the node's disk. Not thread-safe.
+ * Detects that the host's clock differs significantly from the time reported by the cloud. Until
+ * the cloud has reported a time, it only detects a clock that is earlier than the last timestamp on
+ * the node's disk. Not thread-safe.
  */
 final class ClockSkewCheck {
-    /**
-     * The maximum tolerated clock skew. A drift of a few minutes is harmless.
-     */
-    static final Duration APART = Duration.ofMinutes(5);
+    /** The maximum tolerated clock skew. A drift of a few minutes is harmless. */
+    static final Duration MAX_SKEW = Duration.ofMinutes(5);
 
-    /**
-     * The offset from the monotonic clock to the fabric's time, in milliseconds.
-     */
-    private long ahead;
+    /** The offset from the monotonic clock to the fabric's time, in milliseconds. */
+    private long offsetMillis;
 
-    private boolean isTold;
-    private Duration said = Duration.ZERO;
+    private boolean hasCloudTime;
+    private Duration reportedSkew = Duration.ZERO;
     private @Nullable String fault;
 
     /**
      * Creates a check that starts from the last known timestamp.
+     *
      * @param last a timestamp that is known to be in the past
-     * @param millis the current time of the monotonic clock in milliseconds, as in the other methods
+     * @param millis the current time of the monotonic clock in milliseconds, as in the other
+     *     methods
      */
     ClockSkewCheck(Hlc last, long millis) {
-        this.ahead = last.millis() - millis;
+        this.offsetMillis = last.millis() - millis;
     }
 
-    void told(Hlc now, long millis) {
-        ahead = now.millis() - millis;
-        isTold = true;
+    void onCloudTime(Hlc now, long millis) {
+        offsetMillis = now.millis() - millis;
+        hasCloudTime = true;
     }
 
     /**
-     * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays the same until the clock is changed again.
+     * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays
+     * the same until the clock is changed again.
      */
     @Nullable String fault(Instant clock, long millis) {
-        var time = Instant.ofEpochMilli(ahead + millis);
-        var off = Duration.between(time, clock);
-        if (off.abs().compareTo(APART) <= 0 || (!isTold && off.isPositive())) {
+        var time = Instant.ofEpochMilli(offsetMillis + millis);
+        var skew = Duration.between(time, clock);
+        if (skew.abs().compareTo(MAX_SKEW) <= 0 || (!hasCloudTime && skew.isPositive())) {
             fault = null;
-        } else if (fault == null || off.minus(said).abs().compareTo(APART) > 0) {
-            said = off;
+        } else if (fault == null || skew.minus(reportedSkew).abs().compareTo(MAX_SKEW) > 0) {
+            reportedSkew = skew;
             fault =
-                    ("this host's clock showed %s when the fabric's time was about" + " %s: set the clock if it is wrong; tunnels do not depend on" + " it, but the timestamps of reported events do")
+                    ("this host's clock showed %s when the fabric's time was about"
+                                    + " %s: set the clock if it is wrong; tunnels do not depend on"
+                                    + " it, but the timestamps of reported events do")
                             .formatted(
                                     clock.truncatedTo(ChronoUnit.SECONDS),
                                     time.truncatedTo(ChronoUnit.SECONDS));

@@ -16,56 +16,50 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/**
- * An in-memory {@link ReportSink} that retains only the most recent reports.
- */
+/** An in-memory {@link ReportSink} that retains only the most recent reports. */
 public final class MemorySink implements ReportSink {
     private final int max;
     private final Map<Subject, Inbox> inboxes = new HashMap<>();
-    private final Deque<Journal> journal = new ArrayDeque<>();
+    private final Deque<JournalEntry> journal = new ArrayDeque<>();
 
     /**
-     * An entry of the in-memory journal: either a numbered report of a node, or a gap for earlier reports that the node no longer has.
+     * An entry of the in-memory journal: either a numbered report of a node, or a gap for earlier
+     * reports that the node no longer has.
      */
-    public sealed interface Journal {
+    public sealed interface JournalEntry {
         Subject node();
     }
 
-/**
-     * A stored report, identified by its node, epoch and sequence number.
-     */
+    /** A stored report, identified by its node, epoch and sequence number. */
     public record Entry(Subject node, long epoch, long number, TimestampedReport what)
-            implements Journal {}
-
-/**
-     * A gap in a node's report sequence, for reports that the node dropped before delivering them.
-     */
-    public record Missed(Subject node, long epoch, Inbox.Missing missing) implements Journal {}
+            implements JournalEntry {}
 
     /**
-     * Creates a sink that retains at most the given number of entries.
+     * A gap in a node's report sequence, for reports that the node dropped before delivering them.
      */
+    public record Missed(Subject node, long epoch, Inbox.MissingRange missing)
+            implements JournalEntry {}
+
+    /** Creates a sink that retains at most the given number of entries. */
     public MemorySink(int max) {
         this.max = max;
     }
 
-    /**
-     * Returns the retained entries, oldest first.
-     */
-    public synchronized List<Journal> journal() {
+    /** Returns the retained entries, oldest first. */
+    public synchronized List<JournalEntry> journal() {
         return new ArrayList<>(journal);
     }
 
     @Override
-    public synchronized CompletionStage<Receipt> hand(
+    public synchronized CompletionStage<Receipt> submit(
             Subject node, ReportMessage.FromNode message) {
         var inbox = inboxes.getOrDefault(node, Inbox.EMPTY);
         var next =
                 switch (message) {
                     case ReportMessage.Hello hello -> inbox.open(hello);
                     case ReportMessage.Batch batch -> {
-                        var taken = inbox.take(batch);
-                        keep(node, batch.epoch(), taken);
+                        var taken = inbox.accept(batch);
+                        append(node, batch.epoch(), taken);
                         yield taken.next();
                     }
                 };
@@ -73,7 +67,7 @@ public final class MemorySink implements ReportSink {
         return CompletableFuture.completedFuture(next.receipt(message));
     }
 
-    private void keep(Subject node, long epoch, Inbox.Taken taken) {
+    private void append(Subject node, long epoch, Inbox.Accepted taken) {
         if (taken.missing() != null) {
             journal.add(new Missed(node, epoch, taken.missing()));
         }

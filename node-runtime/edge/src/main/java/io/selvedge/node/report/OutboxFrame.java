@@ -13,50 +13,50 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-disk encoding of one outbox line. A frame consists of the body's length, a CRC-32C checksum over the file offset and the body, and the body itself. The body has a kind, an epoch, a number and kind-specific data. All integers are big-endian.
- * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox line
+ * The on-disk encoding of one outbox line. A frame consists of the body's length, a CRC-32C
+ * checksum over the file offset and the body, and the body itself. The body has a kind, an epoch, a
+ * number and kind-specific data. All integers are big-endian.
+ *
+ * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox
+ *     line
  */
 record OutboxFrame(@Nullable OutboxLine line, int size) {
-    private static final int HEAD = 8;
-    private static final int FIXED = 17;
+    private static final int HEADER_SIZE = 8;
+    private static final int FIXED_BODY_SIZE = 17;
     private static final int BODY_MAX = 16 * 1024;
 
     private static final byte KIND_HEAD = 1;
     private static final byte KIND_ENTRY = 2;
     private static final byte KIND_ACKNOWLEDGED = 3;
 
-    /**
-     * Encodes a line as a frame for the given file offset.
-     */
-    static byte[] at(long place, OutboxLine line) {
-        return at(place, body(line));
+    /** Encodes a line as a frame for the given file offset. */
+    static byte[] encode(long offset, OutboxLine line) {
+        return encode(offset, body(line));
     }
 
-    static byte[] at(long place, byte[] body) {
-        return ByteBuffer.allocate(HEAD + body.length)
+    static byte[] encode(long offset, byte[] body) {
+        return ByteBuffer.allocate(HEADER_SIZE + body.length)
                 .putInt(body.length)
-                .putInt(checksum(place, body))
+                .putInt(checksum(offset, body))
                 .put(body)
                 .array();
     }
 
-    /**
-     * Decodes the frame at the given file offset, or returns null if there is no intact frame.
-     */
-    static @Nullable OutboxFrame read(byte[] file, int place) {
-        if (file.length - place < HEAD + FIXED) {
+    /** Decodes the frame at the given file offset, or returns null if there is no intact frame. */
+    static @Nullable OutboxFrame read(byte[] file, int offset) {
+        if (file.length - offset < HEADER_SIZE + FIXED_BODY_SIZE) {
             return null;
         }
-        var bytes = ByteBuffer.wrap(file).position(place);
+        var bytes = ByteBuffer.wrap(file).position(offset);
         int length = bytes.getInt();
         int checksum = bytes.getInt();
-        if (length < FIXED || length > BODY_MAX || length > bytes.remaining()) {
+        if (length < FIXED_BODY_SIZE || length > BODY_MAX || length > bytes.remaining()) {
             return null;
         }
         byte[] body = new byte[length];
         bytes.get(body);
-        return checksum == checksum(place, body)
-                ? new OutboxFrame(line(ByteBuffer.wrap(body)), HEAD + length)
+        return checksum == checksum(offset, body)
+                ? new OutboxFrame(line(ByteBuffer.wrap(body)), HEADER_SIZE + length)
                 : null;
     }
 
@@ -77,7 +77,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
     }
 
     private static ByteBuffer fixed(byte kind, long epoch, long number, int more) {
-        return ByteBuffer.allocate(FIXED + more).put(kind).putLong(epoch).putLong(number);
+        return ByteBuffer.allocate(FIXED_BODY_SIZE + more).put(kind).putLong(epoch).putLong(number);
     }
 
     private static @Nullable OutboxLine line(ByteBuffer body) {
@@ -99,15 +99,15 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                         case KIND_ACKNOWLEDGED -> new OutboxLine.Acknowledged(epoch, number);
                         default -> null;
                     };
-            return line != null && line.isPossible() ? line : null;
+            return line != null && line.isValid() ? line : null;
         } catch (MalformedRecord | BufferUnderflowException | IllegalArgumentException garbage) {
             return null; // invalid, or written by another version
         }
     }
 
-    private static int checksum(long place, byte[] body) {
+    private static int checksum(long offset, byte[] body) {
         var crc = new CRC32C();
-        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(place).flip());
+        crc.update(ByteBuffer.allocate(Long.BYTES).putLong(offset).flip());
         crc.update(body);
         return (int) crc.getValue();
     }

@@ -8,34 +8,37 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A bounded queue of reports that wait to be added to the outbox. Submitting never blocks: reports that do not fit are dropped and counted, and telemetry is dropped first. Thread-safe.
+ * A bounded queue of reports that wait to be added to the outbox. Submitting never blocks: reports
+ * that do not fit are dropped and counted, and telemetry is dropped first. Thread-safe.
  */
 public final class ReportQueue {
-    private final int max;
+    private final int capacity;
     private List<Report> waiting = new ArrayList<>();
     private long dropped;
     private long shed;
 
     /**
      * The reports that were drained from the queue.
+     *
      * @param dropped the number of further reports that were dropped because the queue was full
      */
-    public record Taken(List<Report> reports, long dropped) {
-        public Taken {
+    public record Drained(List<Report> reports, long dropped) {
+        public Drained {
             reports = List.copyOf(reports);
         }
     }
 
     /**
-     * Creates a queue with the given capacity. Telemetry is only accepted while the queue is less than half full.
+     * Creates a queue with the given capacity. Telemetry is only accepted while the queue is less
+     * than half full.
      */
-    public ReportQueue(int max) {
-        this.max = max;
+    public ReportQueue(int capacity) {
+        this.capacity = capacity;
     }
 
     public synchronized void offer(Report report) {
-        int room = report.weight() == Report.Weight.DECISION ? max : max / 2;
-        if (waiting.size() < room) {
+        int limit = report.weight() == Report.Weight.DECISION ? capacity : capacity / 2;
+        if (waiting.size() < limit) {
             waiting.add(report);
         } else {
             dropped++;
@@ -51,13 +54,11 @@ public final class ReportQueue {
         return new Backlog(waiting.size(), shed);
     }
 
-    /**
-     * Removes and returns all queued reports.
-     */
-    public synchronized Taken take() {
-        var taken = new Taken(waiting, dropped);
+    /** Removes and returns all queued reports. */
+    public synchronized Drained drain() {
+        var drained = new Drained(waiting, dropped);
         waiting = new ArrayList<>();
         dropped = 0;
-        return taken;
+        return drained;
     }
 }

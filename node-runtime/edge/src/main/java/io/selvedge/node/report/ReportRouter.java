@@ -8,7 +8,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordKey;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.Backlog;
-import io.selvedge.node.status.SteadyClock;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.record.Envelope;
@@ -27,19 +27,24 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Authenticates incoming report datagrams and routes them to the outbox or to the gateway.
- * <p>A datagram is only accepted if a trusted node signed it and sent it from its own fabric address. Each destination has a bounded queue, and excess datagrams are dropped. Must only be used by the listener thread, and never blocks.
+ *
+ * <p>A datagram is only accepted if a trusted node signed it and sent it from its own fabric
+ * address. Each destination has a bounded queue, and excess datagrams are dropped. Must only be
+ * used by the listener thread, and never blocks.
  */
 final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
 
-    private final Room toOutbox = new Room();
-    private final Room toGateway = new Room();
+    private final QueueLimit toOutbox = new QueueLimit();
+    private final QueueLimit toGateway = new QueueLimit();
     private final RecordVerifier verifier = new RecordVerifier();
-    private final ReportRates rates = new ReportRates();
-    private final KeyedLimiter<Subject> shares = new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+    private final ReportRateLimiter rates = new ReportRateLimiter();
+    private final KeyedLimiter<Subject> nodeLimiter =
+            new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
     /** Limits cloud nodes, which also get a reserve and a token for each message of other nodes. */
-    private final KeyedLimiter<Subject> hubs = new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
+    private final KeyedLimiter<Subject> cloudLimiter =
+            new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
     private final Subject self;
     private final Supplier<@Nullable View> view;
@@ -47,12 +52,14 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
 
     /**
      * The authenticated sender of a datagram.
+     *
      * @param bytes the size of the datagram
      */
     record Sender(IpAddress address, RecordKey key, int bytes) {}
 
     /**
-     * Receives each accepted message. The receiver must run {@code done} exactly once, after it has handled the message.
+     * Receives each accepted message. The receiver must run {@code done} exactly once, after it has
+     * handled the message.
      */
     interface Receiver {
         void answer(Sender from, ReportMessage.FromGateway message, Runnable done);
@@ -62,6 +69,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
 
     /**
      * Creates a router for the given local node.
+     *
      * @param view returns the current view, or null if there is none yet
      */
     ReportRouter(Subject self, Supplier<@Nullable View> view, Receiver receiver) {
@@ -70,16 +78,12 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         this.receiver = receiver;
     }
 
-    /**
-     * Returns the backlog of node reports that wait for the gateway.
-     */
+    /** Returns the backlog of node reports that wait for the gateway. */
     Backlog reports() {
         return toGateway.backlog();
     }
 
-    /**
-     * Returns the backlog of gateway responses that wait for the outbox.
-     */
+    /** Returns the backlog of gateway responses that wait for the outbox. */
     Backlog answers() {
         return toOutbox.backlog();
     }
@@ -89,85 +93,91 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         try {
             var envelope = Envelope.parse(Envelope.Kind.REPORTS, datagram);
             var sender = new Sender(from, envelope.sender(), datagram.size());
-            var body = mayBeHeard(sender) ? envelope.open(verifier) : null;
+            var body = isAdmitted(sender) ? envelope.open(verifier) : null;
             if (body == null) {
-                LOG.atDebug().addKeyValue("from", from).log("rejected a report datagram: unknown sender or rate limit exceeded");
+                LOG.atDebug()
+                        .addKeyValue("from", from)
+                        .log("rejected a report datagram: unknown sender or rate limit exceeded");
                 return;
             }
             switch (ReportMessageCodec.decode(body)) {
                 case ReportMessage.FromGateway message -> {
-                    if (toOutbox.enter()) {
-                        receiver.answer(sender, message, toOutbox::leave);
+                    if (toOutbox.tryAcquire()) {
+                        receiver.answer(sender, message, toOutbox::release);
                     }
                 }
                 case ReportMessage.FromNode message -> {
-                    if (toGateway.enter()) {
-                        receiver.report(sender, message, toGateway::leave);
+                    if (toGateway.tryAcquire()) {
+                        receiver.report(sender, message, toGateway::release);
                     }
                 }
             }
         } catch (MalformedRecord malformed) {
-            LOG.atDebug().addKeyValue("from", from).log("rejected a malformed report datagram: {}", malformed.getMessage());
+            LOG.atDebug()
+                    .addKeyValue("from", from)
+                    .log("rejected a malformed report datagram: {}", malformed.getMessage());
         }
     }
 
-    private boolean mayBeHeard(Sender sender) {
-        var believed = view.get();
-        var node = believed == null ? null : believed.nodeAt(sender.address());
-        var grant = believed == null || node == null ? null : believed.grant(node);
-        return believed != null
+    private boolean isAdmitted(Sender sender) {
+        var currentView = view.get();
+        var node = currentView == null ? null : currentView.nodeAt(sender.address());
+        var grant = currentView == null || node == null ? null : currentView.grant(node);
+        return currentView != null
                 && node != null
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
-                && keepsPace(believed, node, grant.payload())
-                && rates.take(believed, node, sender.bytes());
+                && isWithinRate(currentView, node, grant.payload())
+                && rates.take(currentView, node, sender.bytes());
     }
 
-    private boolean keepsPace(View believed, Subject node, NodeGrant grant) {
-        var now = SteadyClock.CLOCK.instant();
-        if (grant.isHub()) {
-            return mayAnswer(believed, node, grant)
-                    || hubs.bucket(node).withReserve(believed.grants().size()).tryTake(1, now);
+    private boolean isWithinRate(View currentView, Subject node, NodeGrant grant) {
+        var now = MonotonicClock.CLOCK.instant();
+        if (grant.isConnectorOrAuthority()) {
+            return isOwnGateway(currentView, node, grant)
+                    || cloudLimiter
+                            .bucket(node)
+                            .withReserve(currentView.grants().size())
+                            .tryTake(1, now);
         }
-        boolean keeps = shares.tryTake(node, 1, now);
-        if (keeps) {
-            hubs.creditAll(1);
+        boolean allowed = nodeLimiter.tryTake(node, 1, now);
+        if (allowed) {
+            cloudLimiter.creditAll(1);
         }
-        return keeps;
+        return allowed;
     }
 
     /**
-     * Returns whether a node may be this node's gateway. A gateway's messages are exempt from the message rate limit, because this node needs a response to each report.
+     * Returns whether a node may be this node's gateway. A gateway's messages are exempt from the
+     * message rate limit, because this node needs a response to each report.
      */
-    private boolean mayAnswer(View believed, Subject node, NodeGrant grant) {
-        var own = believed.grant(self);
-        return (own != null && Gateways.takesReports(own.payload()))
+    private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
+        var own = currentView.grant(self);
+        return (own != null && GatewaySelector.acceptsReports(own.payload()))
                 ? node.equals(self)
-                : Gateways.takesReports(grant);
+                : GatewaySelector.acceptsReports(grant);
     }
 
-    /**
-     * Limits the number of messages in flight to one destination. Thread-safe.
-     */
-    private static final class Room {
-        private final Semaphore places = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
+    /** Limits the number of messages in flight to one destination. Thread-safe. */
+    private static final class QueueLimit {
+        private final Semaphore permits = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
         private final AtomicLong shed = new AtomicLong();
 
-        boolean enter() {
-            boolean entered = places.tryAcquire();
+        boolean tryAcquire() {
+            boolean entered = permits.tryAcquire();
             if (!entered) {
                 shed.incrementAndGet();
             }
             return entered;
         }
 
-        void leave() {
-            places.release();
+        void release() {
+            permits.release();
         }
 
         Backlog backlog() {
             return new Backlog(
-                    FloodLimits.MAX_QUEUED_REPORTS - places.availablePermits(), shed.get());
+                    FloodLimits.MAX_QUEUED_REPORTS - permits.availablePermits(), shed.get());
         }
     }
 }

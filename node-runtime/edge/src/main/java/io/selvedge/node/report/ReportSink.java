@@ -8,12 +8,16 @@ import io.selvedge.wire.ReportMessage;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The destination to which a gateway passes authenticated node reports. Each report number is accepted only once, as defined by {@link io.selvedge.report.Inbox}. Implementations must be thread-safe and must not block.
+ * The destination to which a gateway passes authenticated node reports. Each report number is
+ * accepted only once, as defined by {@link io.selvedge.report.Inbox}. Implementations must be
+ * thread-safe and must not block.
  */
 public interface ReportSink {
     /**
      * Submits a message from a node.
-     * @return a stage that completes once the state in the receipt is durable; if it fails, the message may or may not have been stored, and the node will resend it
+     *
+     * @return a stage that completes once the state in the receipt is durable; if it fails, the
+     *     message may or may not have been stored, and the node will resend it
      */
-    CompletionStage<Receipt> hand(Subject node, ReportMessage.FromNode message);
+    CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message);
 }

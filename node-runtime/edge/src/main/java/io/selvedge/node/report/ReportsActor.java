@@ -18,8 +18,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
@@ -37,52 +37,46 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor that runs a node's {@link Outbox}. It moves reports from the queue to the outbox, writes them to disk, sends them to a reachable connector and processes the acknowledgements.
- * <p>The actor runs on a dedicated thread, because disk I/O blocks. If the disk fails, reports lose their durability but never their order.
+ * The actor that runs a node's {@link Outbox}. It moves reports from the queue to the outbox,
+ * writes them to disk, sends them to a reachable connector and processes the acknowledgements.
+ *
+ * <p>The actor runs on a dedicated thread, because disk I/O blocks. If the disk fails, reports lose
+ * their durability but never their order.
  */
 public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
-    /**
-     * The interval at which queued reports are written to disk as a batch.
-     */
+    /** The interval at which queued reports are written to disk as a batch. */
     private static final Duration TICK = Duration.ofMillis(500);
 
-    private static final int REFUSALS_EVERY = 20;
+    private static final int REJECTIONS_EVERY = 20;
 
     /**
-     * The outbox depth at or below which the outbox has free space, even with the smallest allowed size.
+     * The outbox depth at or below which the outbox has free space, even with the smallest allowed
+     * size.
      */
-    private static final int FEW = 48;
+    private static final int LOW_WATERMARK = 48;
 
-    /**
-     * The number of ticks between two retries after a disk error.
-     */
-    private static final int DISK_PAUSE = 10;
+    /** The number of ticks between two retries after a disk error. */
+    private static final int DISK_RETRY_TICKS = 10;
 
     private static final String OUTBOX = "outbox";
     private static final String CLOCK = "clock";
-    private static final String BROKEN =
-            "the report outbox was corrupt: the readable reports will still be" + " sent, and the file was backed up as " + OutboxFile.ASIDE;
+    private static final String CORRUPT_MESSAGE =
+            "the report outbox was corrupt: the readable reports will still be"
+                    + " sent, and the file was backed up as "
+                    + OutboxFile.BACKUP_NAME;
 
-/**
-     * The messages that the reports actor accepts.
-     */
+    /** The messages that the reports actor accepts. */
     public sealed interface Command {}
 
-    /**
-     * Signals that the host has the node's fabric address, so the report socket can be bound.
-     */
-    public record Bindable(IpAddress address) implements Command {}
+    /** Signals that the host has the node's fabric address, so the report socket can be bound. */
+    public record AddressAssigned(IpAddress address) implements Command {}
 
-    /**
-     * Updates the actor's view.
-     */
-    public record Believe(View view) implements Command {}
+    /** Updates the actor's view. */
+    public record UpdateView(View view) implements Command {}
 
-    /**
-     * Updates the set of peers that are currently reachable.
-     */
-    public record Reach(SortedSet<Subject> peers) implements Command {
-        public Reach {
+    /** Updates the set of peers that are currently reachable. */
+    public record UpdateReachable(SortedSet<Subject> peers) implements Command {
+        public UpdateReachable {
             peers = new TreeSet<>(peers);
         }
     }
@@ -95,84 +89,84 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
 
     /**
      * The dependencies of the {@link ReportsActor}.
+     *
      * @param nonce a value that is different for every start of the node
      * @param sink receives the reports of other nodes; null if this node is not a gateway
      */
-    public record Parts(
+    public record Dependencies(
             Subject self,
             Signer signer,
             Disk disk,
             OutboxSettings settings,
-            ReportQueue intake,
-            Refusals refusals,
+            ReportQueue queue,
+            RejectionCounter rejections,
             Transport.Opener transports,
             @Nullable ReportSink sink,
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            InstantSource wall,
+            InstantSource wallClock,
             long nonce) {}
 
-    private final Parts parts;
+    private final Dependencies deps;
     private final OutboxFile file;
     private final Outbox outbox;
-    private final Gateways gateways;
-    private final ClockSkewCheck time;
-    private final @Nullable ActorRef<GatewayActor.Command> gateway;
+    private final GatewaySelector gateways;
+    private final ClockSkewCheck skewCheck;
+    private final @Nullable ActorRef<ReportGatewayActor.Command> gateway;
     private volatile @Nullable Transport transport; // volatile because the transport's threads also
-                                                    // read it
+    // read it
     private volatile @Nullable View view; // volatile because the transport's threads also read it
     private @Nullable String failure;
     private int ticks;
-    private int diskPause;
+    private int diskRetryTicks;
     private long droppedBefore;
     private boolean acknowledged;
 
-    private ReportsActor(ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts)
+    private ReportsActor(
+            ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies deps)
             throws IOException {
         super(context);
-        this.parts = parts;
-        this.gateways = new Gateways(parts.self());
-        this.file = OutboxFile.open(parts.disk());
-        var found = file.found();
+        this.deps = deps;
+        this.gateways = new GatewaySelector(deps.self());
+        this.file = OutboxFile.open(deps.disk());
+        var found = file.contents();
         this.outbox =
                 Outbox.of(
                         found.lines(),
                         found.damaged(),
-                        parts.wall().instant(),
-                        parts.nonce(),
-                        parts.settings());
-        this.time = new ClockSkewCheck(outbox.time(), SteadyClock.nowMillis());
-        if (found.broken()) {
-            parts.board().faults().say(OUTBOX, BROKEN);
+                        deps.wallClock().instant(),
+                        deps.nonce(),
+                        deps.settings());
+        this.skewCheck = new ClockSkewCheck(outbox.time(), MonotonicClock.nowMillis());
+        if (found.corrupt()) {
+            deps.statusRegistry().faults().raise(OUTBOX, CORRUPT_MESSAGE);
         }
         outbox.add(new Report.Started(Cause.of("the node agent started")), now());
-        var sink = parts.sink();
+        var sink = deps.sink();
         this.gateway =
                 sink == null
                         ? null
                         : context.spawn(
-                                GatewayActor.create(parts.signer(), sink, parts.wall()),
+                                ReportGatewayActor.create(deps.signer(), sink, deps.wallClock()),
                                 "gateway",
                                 DispatcherSelector.defaultDispatcher());
         if (gateway != null) {
             context.watch(gateway); // If the gateway stops, this actor fails and both are
-                                    // restarted.
+            // restarted.
         }
-        parts.board().watch("intake", parts.intake()::backlog);
+        deps.statusRegistry().registerQueue("intake", deps.queue()::backlog);
         timers.startTimerWithFixedDelay(new Tick(), TICK);
     }
 
-    /**
-     * Creates the actor's behavior, which locks the disk and resumes from the stored outbox.
-     */
-    public static Behavior<Command> create(Parts parts) {
+    /** Creates the actor's behavior, which locks the disk and resumes from the stored outbox. */
+    public static Behavior<Command> create(Dependencies deps) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> {
-                    parts.disk().lock();
+                    deps.disk().lock();
                     try {
-                        return new ReportsActor(context, timers, parts);
+                        return new ReportsActor(context, timers, deps);
                     } catch (IOException | RuntimeException failed) {
-                        parts.disk().close(); // otherwise the next start would find the disk locked
+                        deps.disk().close(); // otherwise the next start would find the disk locked
                         throw failed;
                     }
                 }));
@@ -183,160 +177,165 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         return newReceiveBuilder()
                 .onMessage(Tick.class, _ -> onTick())
                 .onMessage(Answer.class, this::onAnswer)
-                .onMessage(Bindable.class, this::onBindable)
-                .onMessage(Believe.class, this::onBelieve)
-                .onMessage(Reach.class, this::onReach)
+                .onMessage(AddressAssigned.class, this::onAddressAssigned)
+                .onMessage(UpdateView.class, this::onUpdateView)
+                .onMessage(UpdateReachable.class, this::onUpdateReachable)
                 .onSignal(PreRestart.class, _ -> onRestart())
                 .onSignal(PostStop.class, _ -> release())
                 .build();
     }
 
     private Behavior<Command> onTick() {
-        if (++ticks % REFUSALS_EVERY == 0) {
-            parts.refusals().take().forEach(parts.intake()::offer);
+        if (++ticks % REJECTIONS_EVERY == 0) {
+            deps.rejections().take().forEach(deps.queue()::offer);
         }
-        var taken = parts.intake().take();
+        var taken = deps.queue().drain();
         taken.reports().forEach(report -> outbox.add(report, now()));
         if (taken.dropped() > 0) {
             outbox.missed(taken.dropped(), now());
         }
         write();
         send();
-        tellIfDelivered();
-        leaveStatus();
+        notifyIfDelivered();
+        publishStatus();
         compareClocks();
-        parts.board().heartbeats().beat("reports");
+        deps.statusRegistry().heartbeats().beat("reports");
         return this;
     }
 
     private Behavior<Command> onAnswer(Answer answer) {
         answer.done().run();
-        boolean forThisNode = answer.message().node().equals(parts.signer().key());
-        var known = view;
+        boolean forThisNode = answer.message().node().equals(deps.signer().key());
+        var currentView = view;
         var from = answer.from();
-        if (forThisNode && known != null && Gateways.isGateway(known, from.address(), from.key())) {
-            int waited = outbox.status().depth();
-            outbox.received(answer.message(), SteadyClock.nowMillis());
-            acknowledged |= outbox.status().depth() < waited;
-            time.told(answer.message().now(), SteadyClock.nowMillis());
+        if (forThisNode
+                && currentView != null
+                && GatewaySelector.isGateway(currentView, from.address(), from.key())) {
+            int depthBefore = outbox.status().depth();
+            outbox.received(answer.message(), MonotonicClock.nowMillis());
+            acknowledged |= outbox.status().depth() < depthBefore;
+            skewCheck.onCloudTime(answer.message().now(), MonotonicClock.nowMillis());
             write();
             send();
         }
         return this;
     }
 
-    private void tellIfDelivered() {
+    private void notifyIfDelivered() {
         var status = outbox.status();
-        if (acknowledged && status.depth() <= FEW) {
+        if (acknowledged && status.depth() <= LOW_WATERMARK) {
             acknowledged = false;
-            parts.core().accept(new NodeInput.ReportsDelivered(status.dropped() == droppedBefore));
+            deps.core().accept(new NodeInput.ReportsDelivered(status.dropped() == droppedBefore));
             droppedBefore = status.dropped();
         }
     }
 
     /**
-     * Notifies the core that reports may have been lost, because a restart discards those that were not yet on disk.
+     * Notifies the core that reports may have been lost, because a restart discards those that were
+     * not yet on disk.
      */
     private Behavior<Command> onRestart() throws IOException {
-        parts.core().accept(new NodeInput.ReportsDelivered(false));
+        deps.core().accept(new NodeInput.ReportsDelivered(false));
         return release();
     }
 
-    private Behavior<Command> onBindable(Bindable bindable) throws IOException {
+    private Behavior<Command> onAddressAssigned(AddressAssigned assigned) throws IOException {
         if (transport == null) {
             var receiver = new Receiver(getContext().getSelf());
-            var sorting = new ReportRouter(parts.self(), () -> view, receiver);
-            parts.board().watch("answers", sorting::answers);
+            var router = new ReportRouter(deps.self(), () -> view, receiver);
+            deps.statusRegistry().registerQueue("answers", router::answers);
             if (gateway != null) {
-                parts.board().watch("reports", sorting::reports);
+                deps.statusRegistry().registerQueue("reports", router::reports);
             }
-            transport = parts.transports().open(bindable.address(), sorting);
+            transport = deps.transports().open(assigned.address(), router);
         }
         return this;
     }
 
-    private Behavior<Command> onBelieve(Believe believe) {
-        view = believe.view();
+    private Behavior<Command> onUpdateView(UpdateView update) {
+        view = update.view();
         if (gateway != null) {
-            gateway.tell(new GatewayActor.Believe(believe.view()));
+            gateway.tell(new ReportGatewayActor.UpdateView(update.view()));
         }
         return this;
     }
 
-    private Behavior<Command> onReach(Reach reach) {
-        gateways.reached(reach.peers());
+    private Behavior<Command> onUpdateReachable(UpdateReachable reach) {
+        gateways.reachable(reach.peers());
         return this;
     }
 
     /**
-     * Writes the outbox's pending lines to disk. After a disk error the write is retried later, and new reports are not sent until it succeeds.
+     * Writes the outbox's pending lines to disk. After a disk error the write is retried later, and
+     * new reports are not sent until it succeeds.
      */
     private void write() {
-        if (diskPause > 0 && --diskPause > 0) {
+        if (diskRetryTicks > 0 && --diskRetryTicks > 0) {
             return;
         }
-        if (file.isLoose(outbox.status().bytes())) {
+        if (file.needsCompaction(outbox.status().bytes())) {
             outbox.compact();
         }
         try {
             file.write(outbox.pending());
             outbox.written();
             failure = null;
-            parts.board().faults().clear("reports-disk");
-            parts.board().faults().clear(OUTBOX);
-        } catch (IOException notNow) {
-            failure = String.valueOf(notNow.getMessage());
-            parts.board()
+            deps.statusRegistry().faults().clear("reports-disk");
+            deps.statusRegistry().faults().clear(OUTBOX);
+        } catch (IOException failed) {
+            failure = String.valueOf(failed.getMessage());
+            deps.statusRegistry()
                     .faults()
-                    .say("reports-disk", "failed to write reports to disk, so their delivery is delayed: " + failure);
-            diskPause = DISK_PAUSE;
+                    .raise(
+                            "reports-disk",
+                            "failed to write reports to disk, so their delivery is delayed: "
+                                    + failure);
+            diskRetryTicks = DISK_RETRY_TICKS;
         }
     }
 
     private void send() {
-        var way = transport;
-        var known = view;
-        if (way == null || known == null) {
+        var currentTransport = transport;
+        var currentView = view;
+        if (currentTransport == null || currentView == null) {
             return;
         }
-        var to = gateways.choose(known, outbox.silences());
+        var to = gateways.choose(currentView, outbox.consecutiveTimeouts());
         if (to == null) {
             return;
         }
-        for (var message : outbox.due(SteadyClock.nowMillis())) {
+        for (var message : outbox.due(MonotonicClock.nowMillis())) {
             var body = ReportMessageCodec.encode(message);
-            way.send(to, Envelope.seal(Envelope.Kind.REPORTS, parts.signer(), body));
+            currentTransport.send(to, Envelope.sign(Envelope.Kind.REPORTS, deps.signer(), body));
         }
     }
 
     private void compareClocks() {
-        var wrong = time.fault(now(), SteadyClock.nowMillis());
-        if (wrong == null) {
-            parts.board().faults().clear(CLOCK);
+        var fault = skewCheck.fault(now(), MonotonicClock.nowMillis());
+        if (fault == null) {
+            deps.statusRegistry().faults().clear(CLOCK);
         } else {
-            parts.board().faults().say(CLOCK, wrong);
+            deps.statusRegistry().faults().raise(CLOCK, fault);
         }
     }
 
-    private void leaveStatus() {
-        parts.board().leave(new StatusRegistry.Reports(outbox.status(), failure));
+    private void publishStatus() {
+        deps.statusRegistry().publish(new StatusRegistry.Reports(outbox.status(), failure));
     }
 
     private Behavior<Command> release() throws IOException {
         if (transport != null) {
             transport.close();
         }
-        parts.disk().close();
+        deps.disk().close();
         return this;
     }
 
     private Instant now() {
-        return parts.wall().instant();
+        return deps.wallClock().instant();
     }
 
-    /**
-     * Forwards received messages to this actor or to the gateway actor.
-     */
+    /** Forwards received messages to this actor or to the gateway actor. */
     private final class Receiver implements ReportRouter.Receiver {
         private final ActorRef<Command> self;
 
@@ -353,11 +352,13 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         @Override
         public void report(
                 ReportRouter.Sender from, ReportMessage.FromNode message, Runnable done) {
-            var way = transport;
-            if (gateway == null || way == null) {
+            var currentTransport = transport;
+            if (gateway == null || currentTransport == null) {
                 done.run();
             } else {
-                gateway.tell(new GatewayActor.Arrived(from, message, way, done));
+                gateway.tell(
+                        new ReportGatewayActor.ReportReceived(
+                                from, message, currentTransport, done));
             }
         }
     }

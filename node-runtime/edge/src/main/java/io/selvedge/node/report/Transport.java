@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.util.function.BiConsumer;
 
 /**
- * An unreliable datagram transport between fabric addresses. Datagrams may be lost, duplicated or delayed without notice to the sender. Implementations must be thread-safe.
+ * An unreliable datagram transport between fabric addresses. Datagrams may be lost, duplicated or
+ * delayed without notice to the sender. Implementations must be thread-safe.
  */
 public interface Transport extends AutoCloseable {
     void send(IpAddress to, Bytes datagram);
@@ -16,14 +17,14 @@ public interface Transport extends AutoCloseable {
     @Override
     void close() throws IOException;
 
-    /**
-     * A factory for transports.
-     */
+    /** A factory for transports. */
     @FunctionalInterface
     interface Opener {
         /**
          * Opens a transport that listens on a fabric address of this host.
-         * @param received receives the sender and the content of each datagram; may be called on any thread and must not block
+         *
+         * @param received receives the sender and the content of each datagram; may be called on
+         *     any thread and must not block
          */
         Transport open(IpAddress own, BiConsumer<IpAddress, Bytes> received) throws IOException;
     }

@@ -21,40 +21,46 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notifies a listener whenever the set of running pods changes.
- * <p>A pod that starts or stops allocates or frees an address lease, which a file system watch detects immediately. The state of the containers is polled, more frequently while the cloud is unreachable. The watch uses its own thread, so that a hung container runtime does not delay rule updates.
+ *
+ * <p>A pod that starts or stops allocates or frees an address lease, which a file system watch
+ * detects immediately. The state of the containers is polled, more frequently while the cloud is
+ * unreachable. The watch uses its own thread, so that a hung container runtime does not delay rule
+ * updates.
  */
 final class PodWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
-    private static final Duration CALM = Duration.ofSeconds(5);
-    private static final Duration CUT_OFF = Duration.ofSeconds(1);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration OFFLINE_INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * The polling interval after an address lease has changed. It applies to the next {@link #STIRRED_LOOKS} polls.
+     * The polling interval after an address lease has changed. It applies to the next {@link
+     * #FAST_POLLS} polls.
      */
-    private static final Duration STIRRED = Duration.ofMillis(200);
+    private static final Duration FAST_INTERVAL = Duration.ofMillis(200);
 
-    private static final int STIRRED_LOOKS = 25;
+    private static final int FAST_POLLS = 25;
 
     /**
-     * The time for which the last pod list stays valid if the source does not respond, for example while the container runtime restarts.
+     * The time for which the last pod list stays valid if the source does not respond, for example
+     * while the container runtime restarts.
      */
-    private static final Duration SILENCE = Duration.ofSeconds(20);
+    private static final Duration SOURCE_TIMEOUT = Duration.ofSeconds(20);
 
     private final PodSource source;
     private final Path leases;
-    private final Consumer<PodSource.@Nullable Reading> listener;
+    private final Consumer<PodSource.@Nullable Snapshot> listener;
     private final Thread thread;
-    private volatile boolean cutOff;
+    private volatile boolean offline;
 
-    PodWatch(PodSource source, Path leases, Consumer<PodSource.@Nullable Reading> listener) {
+    PodWatch(PodSource source, Path leases, Consumer<PodSource.@Nullable Snapshot> listener) {
         this.source = source;
         this.leases = leases;
         this.listener = listener;
         this.thread = Thread.ofPlatform().daemon().name("pods").start(this::run);
     }
 
-    void cutOff(boolean is) {
-        cutOff = is;
+    void offline(boolean value) {
+        offline = value;
     }
 
     @Override
@@ -64,21 +70,25 @@ final class PodWatch implements AutoCloseable {
 
     private void run() {
         try (var events = events()) {
-            PodSource.Reading told = new PodSource.Reading("", List.of());
-            long heard = System.nanoTime();
+            PodSource.Snapshot reported = new PodSource.Snapshot("", List.of());
+            long lastReadAt = System.nanoTime();
             WatchKey key = null;
-            for (int stirred = 0; true; stirred = Math.max(0, stirred - 1)) {
+            for (int fastPolls = 0; true; fastPolls = Math.max(0, fastPolls - 1)) {
                 key = key != null && key.isValid() ? key : register(events);
                 var now = source.read();
-                heard = now == null ? heard : System.nanoTime();
-                if (!Objects.equals(now, told)
-                        && (now != null || System.nanoTime() - heard > SILENCE.toNanos())) {
-                    told = now;
+                lastReadAt = now == null ? lastReadAt : System.nanoTime();
+                if (!Objects.equals(now, reported)
+                        && (now != null
+                                || System.nanoTime() - lastReadAt > SOURCE_TIMEOUT.toNanos())) {
+                    reported = now;
                     listener.accept(now);
                 }
-                if (isStirred(
-                        events, stirred > 0 ? STIRRED : cutOff || key == null ? CUT_OFF : CALM)) {
-                    stirred = STIRRED_LOOKS;
+                if (awaitLeaseChange(
+                        events,
+                        fastPolls > 0
+                                ? FAST_INTERVAL
+                                : offline || key == null ? OFFLINE_INTERVAL : IDLE_INTERVAL)) {
+                    fastPolls = FAST_POLLS;
                 }
             }
         } catch (InterruptedException | IOException closed) {
@@ -87,7 +97,8 @@ final class PodWatch implements AutoCloseable {
     }
 
     /**
-     * Returns a new file system watch service, or null if the kernel has no watches left. Without a watch, the pods are polled every second.
+     * Returns a new file system watch service, or null if the kernel has no watches left. Without a
+     * watch, the pods are polled every second.
      */
     private @Nullable WatchService events() {
         try {
@@ -98,7 +109,8 @@ final class PodWatch implements AutoCloseable {
     }
 
     /**
-     * Watches the lease directory. Returns null if it does not exist yet; it is created with the first pod.
+     * Watches the lease directory. Returns null if it does not exist yet; it is created with the
+     * first pod.
      */
     private @Nullable WatchKey register(@Nullable WatchService events) {
         try {
@@ -108,13 +120,13 @@ final class PodWatch implements AutoCloseable {
         }
     }
 
-    private static boolean isStirred(@Nullable WatchService events, Duration within)
+    private static boolean awaitLeaseChange(@Nullable WatchService events, Duration timeout)
             throws InterruptedException {
         if (events == null) {
-            TimeUnit.NANOSECONDS.sleep(within.toNanos());
+            TimeUnit.NANOSECONDS.sleep(timeout.toNanos());
             return false;
         }
-        var key = events.poll(within.toMillis(), TimeUnit.MILLISECONDS);
+        var key = events.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
         return key != null && !key.pollEvents().isEmpty() && key.reset();
     }
 }

@@ -36,116 +36,116 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconciles a host's service rules with the records and the probe results. Also publishes which pods run on the node, and the latency to its peers.
- * <p>The services actor or the simulator passes in events and calls {@link #look} when work is due. Calls block. Not thread-safe.
+ * Reconciles a host's service rules with the records and the probe results. Also publishes which
+ * pods run on the node, and the latency to its peers.
+ *
+ * <p>The services actor or the simulator passes in events and calls {@link #reconcile} when work is
+ * due. Calls block. Not thread-safe.
  */
 public final class ServiceController {
-    /**
-     * The component name under which service faults and operations are reported.
-     */
-    public static final String PART = "services";
+    /** The component name under which service faults and operations are reported. */
+    public static final String COMPONENT = "services";
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceController.class);
-    private static final long RIVAL_MILLIS = 30_000;
+    private static final long CONFLICT_CHECK_MILLIS = 30_000;
 
     /**
-     * The time after startup, in milliseconds, during which peer latencies are measured before they are first published.
+     * The time after startup, in milliseconds, during which peer latencies are measured before they
+     * are first published.
      */
-    private static final long MEASURING_MILLIS = 10_000;
+    private static final long WARM_UP_MILLIS = 10_000;
 
-    /**
-     * The maximum number of peer latencies, which is the number that fits in one record.
-     */
+    /** The maximum number of peer latencies, which is the number that fits in one record. */
     private static final int LINKS_MAX = 200;
 
-    private final Parts parts;
+    private final Dependencies deps;
     private final FlapDamping links = new FlapDamping();
-    private final Map<RecordType, Payload> said = new HashMap<>();
+    private final Map<RecordType, Payload> published = new HashMap<>();
     private final long started;
     private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(10));
-    private NodeEffect.@Nullable KeepServices told;
-    private PodSource.@Nullable Reading pods;
+    private NodeEffect.@Nullable UpdateServices desired;
+    private PodSource.@Nullable Snapshot pods;
     private boolean podsRead;
-    private @Nullable FrontendTable standing;
-    private @Nullable LocalPodReporter truth;
+    private @Nullable FrontendTable frontends;
+    private @Nullable LocalPodReporter podReporter;
 
-    private Held held = Held.UNKNOWN;
-    private long retry;
-    private long rivalDue;
+    private RulesState rulesState = RulesState.UNKNOWN;
+    private long retryAt;
+    private long conflictCheckAt;
 
-    /**
-     * The known state of the service rules on the host.
-     */
-    private enum Held {
+    /** The known state of the service rules on the host. */
+    private enum RulesState {
         UNKNOWN,
-        DOUBTED,
-        PLANNED,
-        NOTHING
+        DRIFT_SUSPECTED,
+        APPLIED,
+        REMOVED
     }
 
     /**
      * The dependencies of the {@link ServiceController}.
-     * @param rules whether the node programs service rules; it publishes its pods in either case
+     *
+     * @param rulesEnabled whether the node programs service rules; it publishes its pods in either
+     *     case
      * @param core receives the payloads that the node publishes in its own records
-     * @param names receives the data for DNS responses, before the slower rule update
+     * @param dns receives the data for DNS responses, before the slower rule update
      * @param millis a monotonic clock in milliseconds
      */
-    public record Parts(
-            boolean rules,
+    public record Dependencies(
+            boolean rulesEnabled,
             ServiceTable table,
             OperationLedger ledger,
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            Consumer<ServiceFacts> names,
-            InstantSource wall,
+            Consumer<ServiceFacts> dns,
+            InstantSource wallClock,
             LongSupplier millis) {}
 
-    public ServiceController(Parts parts) {
-        this.parts = parts;
-        this.started = parts.millis().getAsLong();
-        this.retry = started;
-        this.rivalDue = started;
-        parts.ledger().open(PART);
+    public ServiceController(Dependencies deps) {
+        this.deps = deps;
+        this.started = deps.millis().getAsLong();
+        this.retryAt = started;
+        this.conflictCheckAt = started;
+        deps.ledger().register(COMPONENT);
     }
 
-    public void keep(NodeEffect.KeepServices now) {
-        told = now;
-        links.probed(now.peers(), parts.millis().getAsLong());
+    public void update(NodeEffect.UpdateServices now) {
+        desired = now;
+        links.probed(now.peers(), deps.millis().getAsLong());
     }
 
-    /**
-     * Updates the list of running pods. Null means that the list is unavailable.
-     */
-    public void run(PodSource.@Nullable Reading now) {
+    /** Updates the list of running pods. Null means that the list is unavailable. */
+    public void updatePods(PodSource.@Nullable Snapshot now) {
         pods = now;
         podsRead = true;
     }
 
     /**
-     * Checks whether another program may have changed the rules, and if so makes the next reconcile pass verify all of them.
+     * Checks whether another program may have changed the rules, and if so makes the next reconcile
+     * pass verify all of them.
      */
-    public void doubt() {
+    public void checkDrift() {
         try {
-            if (held == Held.PLANNED && !parts.table().isUntouched()) {
-                held = Held.DOUBTED;
+            if (rulesState == RulesState.APPLIED && !deps.table().isUntouched()) {
+                rulesState = RulesState.DRIFT_SUSPECTED;
             }
-        } catch (IOException untold) {
-            held = Held.DOUBTED;
+        } catch (IOException failed) {
+            rulesState = RulesState.DRIFT_SUSPECTED;
         }
     }
 
     /**
-     * Returns whether there are services and this node manages its pods' network, so that the running pods need to be watched.
+     * Returns whether there are services and this node manages its pods' network, so that the
+     * running pods need to be watched.
      */
     public boolean isServing() {
-        return told != null && !told.services().isEmpty() && !told.plan().cni().isEmpty();
+        return desired != null && !desired.services().isEmpty() && !desired.plan().cni().isEmpty();
     }
 
     /**
      * Returns whether this node has lost its connection to the cloud, that is, to all connectors.
      */
-    public boolean isCutOff() {
-        var now = told;
+    public boolean isOffline() {
+        var now = desired;
         var own = now == null ? null : now.view().grant(now.plan().self());
         if (now == null || own == null || own.payload().isConnector()) {
             return false;
@@ -154,158 +154,171 @@ public final class ServiceController {
                 now.plan().peers().values().stream()
                         .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
                         .flatMap(peer -> Stream.ofNullable(now.peers().get(peer.peer())))
-                        .map(FlapDamping.Probed::health)
+                        .map(FlapDamping.ProbeResult::health)
                         .filter(health -> health != Health.UNKNOWN)
                         .toList();
         return known.isEmpty()
                 ? now.view().pods(now.plan().self()).unheard()
-                : known.stream().allMatch(Health.DEAD::equals);
+                : known.stream().allMatch(Health.DOWN::equals);
     }
 
     /**
-     * Performs all work that is due. Returns the number of milliseconds until the next call is due if no event occurs.
+     * Performs all work that is due. Returns the number of milliseconds until the next call is due
+     * if no event occurs.
      */
-    public long look() {
-        var now = told;
-        long millis = parts.millis().getAsLong();
+    public long reconcile() {
+        var now = desired;
+        long millis = deps.millis().getAsLong();
         if (now == null) {
-            return RIVAL_MILLIS;
+            return CONFLICT_CHECK_MILLIS;
         }
-        var ways = links.at(millis);
-        parts.names().accept(new ServiceFacts(now.services(), now.view(), now.plan(), ways));
-        var former = standing == null ? null : standing.around();
-        var around =
+        var peerLinks = links.at(millis);
+        deps.dns().accept(new ServiceFacts(now.services(), now.view(), now.plan(), peerLinks));
+        var previous = frontends == null ? null : frontends.locality();
+        var locality =
                 now.services().isEmpty()
                         ? null
-                        : EndpointLocality.of(now.view(), now.plan(), ways, former);
-        long due = Math.min(links.due(millis), keepRules(now.services(), around, millis));
-        if (around != null) {
+                        : EndpointLocality.of(now.view(), now.plan(), peerLinks, previous);
+        long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
+        if (locality != null) {
             due =
                     Math.min(
                             due,
-                            Math.min(tellOfPods(now, around, millis), tellOfLinks(now, millis)));
+                            Math.min(
+                                    publishPods(now, locality, millis),
+                                    publishLatencies(now, millis)));
         }
-        parts.board()
-                .leave(
-                        new StatusRegistry.Serving(
-                                now.services(), around, pods == null ? "" : pods.source()));
-        return Math.clamp(due - millis, 1, RIVAL_MILLIS);
+        deps.statusRegistry()
+                .publish(
+                        new StatusRegistry.ServiceState(
+                                now.services(), locality, pods == null ? "" : pods.source()));
+        return Math.clamp(due - millis, 1, CONFLICT_CHECK_MILLIS);
     }
 
-    private long keepRules(Services services, @Nullable EndpointLocality around, long millis) {
+    private long reconcileRules(
+            Services services, @Nullable EndpointLocality locality, long millis) {
         try {
-            if (held == Held.UNKNOWN && millis < retry) {
-                return retry;
+            if (rulesState == RulesState.UNKNOWN && millis < retryAt) {
+                return retryAt;
             }
-            if (around == null || !parts.rules()) {
+            if (locality == null || !deps.rulesEnabled()) {
                 remove();
             } else {
-                bring(services, around);
-                lookForRival(millis);
+                applyRules(services, locality);
+                checkForConflict(millis);
             }
             backoff = backoff.reset();
-            parts.board().faults().clear(PART);
-            return rivalDue > millis ? rivalDue : millis + RIVAL_MILLIS;
+            deps.statusRegistry().faults().clear(COMPONENT);
+            return conflictCheckAt > millis ? conflictCheckAt : millis + CONFLICT_CHECK_MILLIS;
         } catch (IOException failed) {
-            parts.board()
+            deps.statusRegistry()
                     .faults()
-                    .say(PART, "failed to apply the service rules: " + failed.getMessage());
-            held = Held.UNKNOWN;
-            retry = millis + backoff.pause().toMillis();
+                    .raise(COMPONENT, "failed to apply the service rules: " + failed.getMessage());
+            rulesState = RulesState.UNKNOWN;
+            retryAt = millis + backoff.pause().toMillis();
             backoff = backoff.doubled();
-            return retry;
+            return retryAt;
         }
     }
 
     private void remove() throws IOException {
-        standing = null;
-        if (held != Held.NOTHING) {
-            note(parts.table().remove(), "no service rules are needed");
-            parts.board().notes().clear(PART);
-            held = Held.NOTHING;
+        frontends = null;
+        if (rulesState != RulesState.REMOVED) {
+            recordOperations(deps.table().remove(), "no service rules are needed");
+            deps.statusRegistry().warnings().clear(COMPONENT);
+            rulesState = RulesState.REMOVED;
         }
     }
 
-    private void bring(Services services, EndpointLocality around) throws IOException {
+    private void applyRules(Services services, EndpointLocality locality) throws IOException {
         var change =
-                standing == null || held != Held.PLANNED ? null : standing.next(services, around);
-        if (change == null || !isMade(change)) {
-            var all = new FrontendTable(services, around);
-            standing = all;
-            note(
-                    parts.table().hold(around.ground(), all::forEach),
-                    (held == Held.DOUBTED ? OperationLedger.DRIFT : "") + "all services");
-            held = Held.PLANNED;
+                frontends == null || rulesState != RulesState.APPLIED
+                        ? null
+                        : frontends.next(services, locality);
+        if (change == null || !tryApply(change)) {
+            var all = new FrontendTable(services, locality);
+            frontends = all;
+            recordOperations(
+                    deps.table().sync(locality.baseConfig(), all::forEach),
+                    (rulesState == RulesState.DRIFT_SUSPECTED ? OperationLedger.DRIFT_PREFIX : "")
+                            + "all services");
+            rulesState = RulesState.APPLIED;
         }
     }
 
-    private boolean isMade(FrontendTable.Change change) {
+    private boolean tryApply(FrontendTable.Change change) {
         try {
             if (!change.isEmpty()) {
                 var first =
                         (change.after().isEmpty() ? change.before() : change.after()).getFirst();
-                note(parts.table().change(change.before(), change.after()), first.service());
+                recordOperations(
+                        deps.table().change(change.before(), change.after()), first.service());
             }
             return true;
-        } catch (IOException unfit) {
-            LOG.debug("failed to apply an incremental change to the service table; resyncing" + " the whole table", unfit);
+        } catch (IOException failed) {
+            LOG.debug(
+                    "failed to apply an incremental change to the service table; resyncing"
+                            + " the whole table",
+                    failed);
             return false;
         }
     }
 
-    private void note(int operations, String cause) {
+    private void recordOperations(int operations, String cause) {
         if (operations > 0) {
             LOG.atDebug()
                     .addKeyValue("cause", cause)
                     .addKeyValue("operations", operations)
-                    .log(PART);
-            parts.ledger().note(PART, operations, cause, parts.wall().instant());
+                    .log(COMPONENT);
+            deps.ledger().add(COMPONENT, operations, cause, deps.wallClock().instant());
         }
     }
 
-    private void lookForRival(long millis) throws IOException {
-        if (millis >= rivalDue) {
-            rivalDue = millis + RIVAL_MILLIS;
-            var rival = parts.table().rival();
-            if (rival == null) {
-                parts.board().notes().clear(PART);
+    private void checkForConflict(long millis) throws IOException {
+        if (millis >= conflictCheckAt) {
+            conflictCheckAt = millis + CONFLICT_CHECK_MILLIS;
+            var conflict = deps.table().conflictingProxy();
+            if (conflict == null) {
+                deps.statusRegistry().warnings().clear(COMPONENT);
             } else {
-                parts.board().notes().say(PART, rival);
+                deps.statusRegistry().warnings().raise(COMPONENT, conflict);
             }
         }
     }
 
-    private long tellOfPods(NodeEffect.KeepServices now, EndpointLocality around, long millis) {
+    private long publishPods(
+            NodeEffect.UpdateServices now, EndpointLocality locality, long millis) {
         if (!podsRead) {
             return Long.MAX_VALUE;
         }
         var self = now.plan().self();
-        var believed = now.view().pods(self);
+        var inView = now.view().pods(self);
         if (pods == null) {
-            truth = null;
-        } else if (truth == null) {
-            truth = new LocalPodReporter(self, believed, millis);
+            podReporter = null;
+        } else if (podReporter == null) {
+            podReporter = new LocalPodReporter(self, inView, millis);
         }
         var own =
-                truth == null || pods == null
+                podReporter == null || pods == null
                         ? LocalPods.NONE
-                        : truth.next(
+                        : podReporter.next(
                                 now.services(),
                                 pods.pods(),
-                                around.ground().pods(),
-                                isCutOff(),
+                                locality.baseConfig().pods(),
+                                isOffline(),
                                 millis,
-                                parts.wall().instant().getEpochSecond());
-        say(own, believed);
-        return truth == null ? Long.MAX_VALUE : truth.due();
+                                deps.wallClock().instant().getEpochSecond());
+        publish(own, inView);
+        return podReporter == null ? Long.MAX_VALUE : podReporter.due();
     }
 
     /**
-     * Publishes the latencies to Community peers. Paths to and from connectors are omitted, because a connector has too many peers and each peer measures its own path to the connector.
+     * Publishes the latencies to Community peers. Paths to and from connectors are omitted, because
+     * a connector has too many peers and each peer measures its own path to the connector.
      */
-    private long tellOfLinks(NodeEffect.KeepServices now, long millis) {
-        if (millis < started + MEASURING_MILLIS) {
-            return started + MEASURING_MILLIS;
+    private long publishLatencies(NodeEffect.UpdateServices now, long millis) {
+        if (millis < started + WARM_UP_MILLIS) {
+            return started + WARM_UP_MILLIS;
         }
         var distances = new TreeMap<Subject, Integer>();
         for (var peer : now.plan().peers().values()) {
@@ -317,17 +330,18 @@ public final class ServiceController {
                 distances.put(peer.peer(), probed.distance());
             }
         }
-        say(new PeerLatencies(distances), now.view().links(now.plan().self()));
+        publish(new PeerLatencies(distances), now.view().latencies(now.plan().self()));
         return Long.MAX_VALUE;
     }
 
     /**
-     * Publishes a payload if it has changed. A node that has never had anything to publish writes no record.
+     * Publishes a payload if it has changed. A node that has never had anything to publish writes
+     * no record.
      */
-    private void say(Payload now, Payload believed) {
-        if (!now.equals(said.getOrDefault(now.type(), believed))) {
-            said.put(now.type(), now);
-            parts.core().accept(new NodeInput.Said(now));
+    private void publish(Payload now, Payload inView) {
+        if (!now.equals(published.getOrDefault(now.type(), inView))) {
+            published.put(now.type(), now);
+            deps.core().accept(new NodeInput.LocalRecordChanged(now));
         }
     }
 }

@@ -14,9 +14,9 @@ import io.selvedge.driver.PodSource;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.SteadyClock;
 import io.selvedge.plan.service.ServiceFacts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,150 +27,156 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor that runs the {@link ServiceController}. It has a dedicated thread, so that endpoint changes do not wait for the host's reconcile pass. Updates that arrive while it is busy are coalesced.
+ * The actor that runs the {@link ServiceController}. It has a dedicated thread, so that endpoint
+ * changes do not wait for the host's reconcile pass. Updates that arrive while it is busy are
+ * coalesced.
  */
 public final class ServicesActor extends AbstractBehavior<ServicesActor.Command> {
     /**
-     * The delay before checking the rules after a foreign change. It lets the other program finish a multi-step change, and limits the repair rate if that program keeps reverting the rules.
+     * The delay before checking the rules after a foreign change. It lets the other program finish
+     * a multi-step change, and limits the repair rate if that program keeps reverting the rules.
      */
-    private static final Duration SETTLING = Duration.ofMillis(100);
+    private static final Duration DRIFT_CHECK_DELAY = Duration.ofMillis(100);
 
-/**
-     * The messages that the services actor accepts.
-     */
+    /** The messages that the services actor accepts. */
     public sealed interface Command {}
 
-    /**
-     * Updates the services, view, plan and probe results from which the rules are computed.
-     */
-    public record Keep(NodeEffect.KeepServices news) implements Command {}
+    /** Updates the services, view, plan and probe results from which the rules are computed. */
+    public record Update(NodeEffect.UpdateServices update) implements Command {}
 
-    private record Running(PodSource.@Nullable Reading pods) implements Command {}
+    private record PodsChanged(PodSource.@Nullable Snapshot pods) implements Command {}
 
-    private record Touched() implements Command {}
+    private record TableModified() implements Command {}
 
-    private record Doubt() implements Command {}
+    private record CheckDrift() implements Command {}
 
-    private record Look() implements Command {}
+    private record Reconcile() implements Command {}
 
-    /**
-     * A factory for the service table.
-     */
+    /** A factory for the service table. */
     @FunctionalInterface
-    public interface Tables {
+    public interface TableFactory {
         /**
-         * Opens the service table. The {@code touched} callback runs, on any thread, when another program may have changed the table.
+         * Opens the service table. The {@code touched} callback runs, on any thread, when another
+         * program may have changed the table.
          */
         ServiceTable open(Runnable touched) throws IOException;
     }
 
     /**
      * The dependencies of the {@link ServicesActor}.
-     * @param rules whether the node programs service rules; it publishes its pods in either case
+     *
+     * @param rulesEnabled whether the node programs service rules; it publishes its pods in either
+     *     case
      * @param leases the directory of pod address leases, which changes when pods start or stop
      */
-    public record Parts(
-            boolean rules,
-            Tables tables,
+    public record Dependencies(
+            boolean rulesEnabled,
+            TableFactory tables,
             PodSource pods,
             Path leases,
             OperationLedger ledger,
-            StatusRegistry board,
+            StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
-            Consumer<ServiceFacts> names) {}
+            Consumer<ServiceFacts> dns) {}
 
     private final TimerScheduler<Command> timers;
-    private final Parts parts;
+    private final Dependencies deps;
     private final ServiceTable table;
-    private final ServiceController keeper;
+    private final ServiceController controller;
     private final AtomicBoolean touched = new AtomicBoolean();
     private @Nullable PodWatch watch;
-    private boolean due;
+    private boolean scheduled;
 
     private ServicesActor(
-            ActorContext<Command> context, TimerScheduler<Command> timers, Parts parts)
+            ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies deps)
             throws IOException {
         super(context);
         this.timers = timers;
-        this.parts = parts;
+        this.deps = deps;
         var self = context.getSelf();
         this.table =
-                parts.tables()
+                deps.tables()
                         .open(() -> {
                             if (touched.compareAndSet(false, true)) {
-                                self.tell(new Touched());
+                                self.tell(new TableModified());
                             }
                         });
-        this.keeper =
+        this.controller =
                 new ServiceController(
-                        new ServiceController.Parts(
-                                parts.rules(),
+                        new ServiceController.Dependencies(
+                                deps.rulesEnabled(),
                                 table,
-                                parts.ledger(),
-                                parts.board(),
-                                parts.core(),
-                                parts.names(),
+                                deps.ledger(),
+                                deps.statusRegistry(),
+                                deps.core(),
+                                deps.dns(),
                                 InstantSource.system(),
-                                SteadyClock::nowMillis));
+                                MonotonicClock::nowMillis));
     }
 
-    public static Behavior<Command> create(Parts parts) {
+    public static Behavior<Command> create(Dependencies deps) {
         return Behaviors.setup(context ->
-                Behaviors.withTimers(timers -> new ServicesActor(context, timers, parts)));
+                Behaviors.withTimers(timers -> new ServicesActor(context, timers, deps)));
     }
 
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Keep.class, keep -> soon(() -> keeper.keep(keep.news())))
-                .onMessage(Running.class, running -> soon(() -> keeper.run(running.pods())))
-                .onMessage(Touched.class, _ -> onTouched())
-                .onMessage(Doubt.class, _ -> soon(this::doubt))
-                .onMessage(Look.class, _ -> onLook())
+                .onMessage(
+                        Update.class,
+                        message -> runAndReconcile(() -> controller.update(message.update())))
+                .onMessage(
+                        PodsChanged.class,
+                        running -> runAndReconcile(() -> controller.updatePods(running.pods())))
+                .onMessage(TableModified.class, _ -> onTableModified())
+                .onMessage(CheckDrift.class, _ -> runAndReconcile(this::checkDrift))
+                .onMessage(Reconcile.class, _ -> onReconcile())
                 .onSignal(PreRestart.class, _ -> onFailure())
                 .onSignal(PostStop.class, _ -> stop())
                 .build();
     }
 
-    private Behavior<Command> soon(Runnable news) {
-        news.run();
-        if (!due) {
-            due = true;
-            getContext().getSelf().tell(new Look());
+    private Behavior<Command> runAndReconcile(Runnable update) {
+        update.run();
+        if (!scheduled) {
+            scheduled = true;
+            getContext().getSelf().tell(new Reconcile());
         }
         return this;
     }
 
-    private Behavior<Command> onTouched() {
-        timers.startSingleTimer(new Doubt(), SETTLING);
+    private Behavior<Command> onTableModified() {
+        timers.startSingleTimer(new CheckDrift(), DRIFT_CHECK_DELAY);
         return this;
     }
 
-    private void doubt() {
+    private void checkDrift() {
         touched.set(false);
-        keeper.doubt();
+        controller.checkDrift();
     }
 
-    private Behavior<Command> onLook() {
-        due = false;
-        parts.board().heartbeats().beat(ServiceController.PART);
-        timers.startSingleTimer(new Look(), Duration.ofMillis(keeper.look()));
-        parts.board().heartbeats().rest(ServiceController.PART);
-        if (watch == null && keeper.isServing()) {
+    private Behavior<Command> onReconcile() {
+        scheduled = false;
+        deps.statusRegistry().heartbeats().beat(ServiceController.COMPONENT);
+        timers.startSingleTimer(new Reconcile(), Duration.ofMillis(controller.reconcile()));
+        deps.statusRegistry().heartbeats().markIdle(ServiceController.COMPONENT);
+        if (watch == null && controller.isServing()) {
             var self = getContext().getSelf();
             watch =
                     new PodWatch(
-                            parts.pods(), parts.leases(), pods -> self.tell(new Running(pods)));
+                            deps.pods(), deps.leases(), pods -> self.tell(new PodsChanged(pods)));
         }
         if (watch != null) {
-            watch.cutOff(keeper.isCutOff());
+            watch.offline(controller.isOffline());
         }
         return this;
     }
 
     private Behavior<Command> onFailure() {
-        parts.board().heartbeats().rest(ServiceController.PART);
-        parts.board().faults().say(ServiceController.PART, "internal error, see the node's log");
+        deps.statusRegistry().heartbeats().markIdle(ServiceController.COMPONENT);
+        deps.statusRegistry()
+                .faults()
+                .raise(ServiceController.COMPONENT, "internal error, see the node's log");
         return stop();
     }
 

@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 
 /**
- * Runs Kubernetes service load balancing in the node agent. It maintains the service rules on the host and publishes which pods run on this node.
+ * Runs Kubernetes service load balancing in the node agent. It maintains the service rules on the
+ * host and publishes which pods run on this node.
  */
 @NullMarked
 package io.selvedge.node.services;

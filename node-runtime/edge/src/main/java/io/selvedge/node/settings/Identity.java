@@ -21,9 +21,11 @@ import java.util.List;
 
 /**
  * A node's identity, loaded from its enrollment directory.
+ *
  * @param root the fabric's root key, which determines the trusted authorities
  * @param ikeKeyFile the file with the private key for the IKE daemon
- * @param records the initial signed records: the fabric's settings, the node's own grant, the connectors' grants and the root's list of trusted authorities
+ * @param records the initial signed records: the fabric's settings, the node's own grant, the
+ *     connectors' grants and the root's list of trusted authorities
  */
 public record Identity(
         Subject subject,
@@ -38,41 +40,44 @@ public record Identity(
 
     /**
      * Loads the identity from an enrollment directory.
+     *
      * @throws IllegalArgumentException if a file or the node's grant is missing
      */
-    public static Identity load(Path enrolment) throws IOException {
+    public static Identity load(Path enrollment) throws IOException {
         var root =
                 RecordKey.ofHex(
-                        BoundedFile.text(present(enrolment, "root.pub"), SecretFile.KEY_MAX)
+                        BoundedFile.text(
+                                        requireFile(enrollment, "root.pub"),
+                                        SecretFile.MAX_KEY_BYTES)
                                 .strip());
-        var keys = RecordKeys.fromPem(SecretFile.text(present(enrolment, "record.key")));
-        var records = RecordBundleFile.read(enrolment.resolve("records"));
-        var said = records.stream().flatMap(record -> record.statement().stream()).toList();
-        var believed = View.of(said, root);
-        var self = believed.writerOf(keys.recordKey());
-        var grant = self == null ? null : believed.grant(self);
+        var keys = RecordKeys.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
+        var records = RecordBundleFile.read(enrollment.resolve("records"));
+        var decoded = records.stream().flatMap(record -> record.decode().stream()).toList();
+        var view = View.of(decoded, root);
+        var self = view.writerOf(keys.recordKey());
+        var grant = self == null ? null : view.grant(self);
         if (self == null || grant == null) {
             throw new IllegalArgumentException(
-                    enrolment + " contains no grant for this node's record key that is trusted" + " under root.pub; enroll the node again");
+                    enrollment
+                            + " contains no grant for this node's record key that is trusted"
+                            + " under root.pub; enroll the node again");
         }
         return new Identity(
                 self,
                 grant.payload(),
                 root,
                 new RecordSigner(keys.privateKey(), keys.recordKey()),
-                enrolment.resolve("ike.key"),
+                enrollment.resolve("ike.key"),
                 records);
     }
 
-    /**
-     * Reads the node's private IKE key.
-     */
+    /** Reads the node's private IKE key. */
     public PrivateKey ikeKey() throws IOException {
-        return IkeKeys.privateOf(SecretFile.text(ikeKeyFile));
+        return IkeKeys.parsePrivateKey(SecretFile.text(ikeKeyFile));
     }
 
-    private static Path present(Path enrolment, String name) {
-        var file = enrolment.resolve(name);
+    private static Path requireFile(Path enrollment, String name) {
+        var file = enrollment.resolve(name);
         if (!Files.isRegularFile(file)) {
             throw new IllegalArgumentException(file + " is missing; enroll the node again");
         }

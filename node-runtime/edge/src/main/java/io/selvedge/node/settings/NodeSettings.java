@@ -20,17 +20,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a node, which are documented in {@code reference.conf}.
+ *
  * @param probeNamespace the network namespace of the probe pod
  * @param outboxBytes the maximum total size of unacknowledged reports
  * @param lan the settings for LAN announcements, or null if they are disabled
  * @param apiPort the port of the authority's API on cloud nodes
- * @param metricsPort the local port for metrics and health checks, or 0 to serve them only on the node's socket
+ * @param metricsPort the local port for metrics and health checks, or 0 to serve them only on the
+ *     node's socket
  * @param all the complete configuration, for components that read their own settings
  */
 public record NodeSettings(
         String name,
         Path dataDir,
-        Path enrolment,
+        Path enrollment,
         int controlPort,
         @Nullable LanSettings lan,
         int gatewayPort,
@@ -47,24 +49,18 @@ public record NodeSettings(
         int apiPort,
         int metricsPort,
         Config all) {
-    /**
-     * The default path of the node's configuration file.
-     */
-    public static final Path INSTALLED = Path.of("/etc/selvedge/node.conf");
+    /** The default path of the node's configuration file. */
+    public static final Path DEFAULT_FILE = Path.of("/etc/selvedge/node.conf");
 
     private static final String SOCKET = "node.sock";
 
-    /**
-     * The sysctl that disables IPv6. The file does not exist if the kernel has no IPv6 support.
-     */
-    private static final Path NO_IPV6 = Path.of("/proc/sys/net/ipv6/conf/all/disable_ipv6");
+    /** The sysctl that disables IPv6. The file does not exist if the kernel has no IPv6 support. */
+    private static final Path DISABLE_IPV6 = Path.of("/proc/sys/net/ipv6/conf/all/disable_ipv6");
 
     private static final long OUTBOX_MIN = 64 * 1024;
     private static final long OUTBOX_MAX = 64 * 1024 * 1024;
 
-    /**
-     * The interval between periodic reconcile passes, and the backoff after a failed pass.
-     */
+    /** The interval between periodic reconcile passes, and the backoff after a failed pass. */
     public record Reconcile(Duration interval, Backoff backoff) {}
 
     /**
@@ -74,7 +70,9 @@ public record NodeSettings(
 
     /**
      * Loads the settings from a configuration file.
-     * @throws IllegalArgumentException if the file is missing or a setting is invalid; the message names the setting
+     *
+     * @throws IllegalArgumentException if the file is missing or a setting is invalid; the message
+     *     names the setting
      */
     public static NodeSettings load(Path file) {
         if (!file.toFile().isFile()) {
@@ -84,20 +82,23 @@ public record NodeSettings(
             File parsed = file.toFile();
             return of(
                     ConfigFactory.load(ConfigFactory.parseFile(parsed)).getConfig("selvedge.node"));
-        } catch (ConfigException wrong) {
-            throw new IllegalArgumentException(file + ": " + wrong.getMessage(), wrong);
+        } catch (ConfigException invalid) {
+            throw new IllegalArgumentException(file + ": " + invalid.getMessage(), invalid);
         }
     }
 
     /**
-     * Returns the {@link #socket()} for a configuration file, even if other settings in the file are invalid. The defaults are only loaded if the file does not set the data directory, because finding them in the jars takes longer than a query to the node.
+     * Returns the {@link #socket()} for a configuration file, even if other settings in the file
+     * are invalid. The defaults are only loaded if the file does not set the data directory,
+     * because finding them in the jars takes longer than a query to the node.
+     *
      * @throws IllegalArgumentException under the same conditions as {@link #load}
      */
     public static Path socketOf(Path file) {
         String dataDir;
         try {
             dataDir = ConfigFactory.parseFile(file.toFile()).getString("selvedge.node.data-dir");
-        } catch (ConfigException untold) {
+        } catch (ConfigException notSet) {
             dataDir = "";
         }
         return dataDir.isBlank() ? load(file).socket() : Path.of(dataDir, SOCKET);
@@ -105,7 +106,7 @@ public record NodeSettings(
 
     static NodeSettings of(Config config) {
         var _ = ServiceSettings.of(config);
-        var _ = NameSettings.of(config);
+        var _ = DnsSettings.of(config);
         var _ = UplinkSettings.of(config);
         var _ = port(config, "stun-port");
         return new NodeSettings(
@@ -133,7 +134,8 @@ public record NodeSettings(
     }
 
     /**
-     * Returns the port on which nodes with a public address answer STUN requests from nodes behind NAT.
+     * Returns the port on which nodes with a public address answer STUN requests from nodes behind
+     * NAT.
      */
     public int stunPort() {
         return port(all, "stun-port");
@@ -147,14 +149,12 @@ public record NodeSettings(
         return UplinkSettings.of(all);
     }
 
-    public NameSettings names() {
-        return NameSettings.of(all);
+    public DnsSettings dns() {
+        return DnsSettings.of(all);
     }
 
-    /**
-     * Returns the host-specific planner inputs for a node with the given roles.
-     */
-    public HostConfig defaults(Set<Role> roles) {
+    /** Returns the host-specific planner inputs for a node with the given roles. */
+    public HostConfig hostConfig(Set<Role> roles) {
         return new HostConfig(
                 HostConfig.RELAY_DEVICE,
                 HostConfig.DIRECT_DEVICE,
@@ -166,35 +166,35 @@ public record NodeSettings(
                 roles.contains(Role.CLOUD) ? apiPort : 0,
                 hasIpv6(),
                 !roles.contains(Role.EDGE),
-                names().addresses().stream().filter(each -> !each.isV6() || hasIpv6()).toList());
+                dns().addresses().stream().filter(each -> !each.isV6() || hasIpv6()).toList());
     }
 
     private static boolean hasIpv6() {
         try {
-            return Files.readString(NO_IPV6).strip().equals("0");
+            return Files.readString(DISABLE_IPV6).strip().equals("0");
         } catch (IOException absent) {
             return false;
         }
     }
 
-    /**
-     * Returns the Unix domain socket on which the node answers local CLI commands.
-     */
+    /** Returns the Unix domain socket on which the node answers local CLI commands. */
     public Path socket() {
         return dataDir.resolve(SOCKET);
     }
 
     /**
-     * Returns the network interfaces that Selvedge creates. Their addresses are not underlay addresses.
+     * Returns the network interfaces that Selvedge creates. Their addresses are not underlay
+     * addresses.
      */
-    public Set<String> ownDevices() {
+    public Set<String> managedDevices() {
         var devices = new HashSet<>(HostConfig.TUNNEL_DEVICES);
-        devices.addAll(List.of(ownDevice, cniBridge, HostConfig.BESIDE_CALICO));
+        devices.addAll(List.of(ownDevice, cniBridge, HostConfig.OWN_DEVICE_WITH_CALICO));
         return Set.copyOf(devices);
     }
 
     /**
      * Returns a string setting that must not be blank.
+     *
      * @throws IllegalArgumentException if the value is blank; the message names the setting
      */
     public static String required(Config config, String path) {
@@ -207,7 +207,9 @@ public record NodeSettings(
 
     /**
      * Returns a port setting.
-     * @throws IllegalArgumentException if the value is not from 1 to 65535; the message names the setting
+     *
+     * @throws IllegalArgumentException if the value is not from 1 to 65535; the message names the
+     *     setting
      */
     public static int port(Config config, String path) {
         int port = config.getInt(path);
@@ -241,7 +243,8 @@ public record NodeSettings(
     private static Duration positive(Config config, String path) {
         var duration = config.getDuration(path);
         if (!duration.isPositive()) {
-            throw new IllegalArgumentException("selvedge.node." + path + " must be greater than zero");
+            throw new IllegalArgumentException(
+                    "selvedge.node." + path + " must be greater than zero");
         }
         return duration;
     }

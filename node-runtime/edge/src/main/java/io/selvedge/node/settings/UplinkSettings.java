@@ -13,67 +13,71 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings for a node's uplinks, that is, the interfaces through which it reaches other sites.
- * @param named the configured uplinks, lowest cost first; if empty, the host's routes decide
+ *
+ * @param configured the configured uplinks, lowest cost first; if empty, the host's routes decide
  * @param nat64 the NAT64 prefix, or null to discover it automatically
  */
-public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
+public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 nat64) {
     private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "reset-day");
     private static final int LAST_DAY = 28;
 
     public UplinkSettings {
-        named = List.copyOf(named);
+        configured = List.copyOf(configured);
     }
 
     /**
      * The settings of one uplink.
+     *
      * @param budget the monthly data budget, or null if the uplink is not metered
      */
-    public record Named(String device, int cost, @Nullable DataBudget budget) {}
+    public record ConfiguredUplink(String device, int cost, @Nullable DataBudget budget) {}
 
     static UplinkSettings of(Config config) {
-        var named =
+        var configured =
                 config.getConfigList("uplinks").stream()
-                        .map(UplinkSettings::named)
-                        .sorted(Comparator.comparingInt(Named::cost))
+                        .map(UplinkSettings::configured)
+                        .sorted(Comparator.comparingInt(ConfiguredUplink::cost))
                         .toList();
         require(
-                named.stream().map(Named::device).distinct().count() == named.size(),
+                configured.stream().map(ConfiguredUplink::device).distinct().count()
+                        == configured.size(),
                 "lists the same device more than once");
         var prefix = config.getString("nat64-prefix");
         try {
             return new UplinkSettings(
-                    named, prefix.equals("auto") ? null : new Nat64(Cidr.parse(prefix)));
-        } catch (IllegalArgumentException wrong) {
+                    configured, prefix.equals("auto") ? null : new Nat64(Cidr.parse(prefix)));
+        } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(
-                    "selvedge.node.nat64-prefix must be auto or a prefix: " + wrong.getMessage(),
-                    wrong);
+                    "selvedge.node.nat64-prefix must be auto or a prefix: " + invalid.getMessage(),
+                    invalid);
         }
     }
 
-    private static Named named(Config one) {
-        one.root()
+    private static ConfiguredUplink configured(Config entry) {
+        entry.root()
                 .keySet()
                 .forEach(field ->
                         require(
                                 FIELDS.contains(field),
-                                ("has the unknown field '%s'; the valid fields are" + " device, cost, budget and reset-day")
+                                ("has the unknown field '%s'; the valid fields are"
+                                                + " device, cost, budget and reset-day")
                                         .formatted(field)));
-        var device = one.getString("device");
+        var device = entry.getString("device");
         require(
                 device.matches("[A-Za-z0-9_.-]{1,15}"),
                 "has the invalid device name '%s'".formatted(device));
-        int day = one.hasPath("reset-day") ? one.getInt("reset-day") : 1;
+        int day = entry.hasPath("reset-day") ? entry.getInt("reset-day") : 1;
         require(
                 day >= 1 && day <= LAST_DAY,
                 "entry for %s: reset-day must be a day from 1 to %d".formatted(device, LAST_DAY));
-        return new Named(
+        return new ConfiguredUplink(
                 device,
-                one.hasPath("cost") ? one.getInt("cost") : 0,
-                one.hasPath("budget") ? new DataBudget(one.getBytes("budget"), day) : null);
+                entry.hasPath("cost") ? entry.getInt("cost") : 0,
+                entry.hasPath("budget") ? new DataBudget(entry.getBytes("budget"), day) : null);
     }
 
-    private static void require(boolean holds, String problem) {
-        if (!holds) {
+    private static void require(boolean condition, String problem) {
+        if (!condition) {
             throw new IllegalArgumentException("selvedge.node.uplinks " + problem);
         }
     }

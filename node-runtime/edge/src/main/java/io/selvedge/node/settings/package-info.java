@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The inputs with which a node starts: its configuration, and its identity from the enrollment directory.
+ * The inputs with which a node starts: its configuration, and its identity from the enrollment
+ * directory.
  */
 @NullMarked
 package io.selvedge.node.settings;

@@ -12,72 +12,74 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records, for the last few configuration revisions from the authority, when this node applied each revision and when it was first healthy with it. Times are monotonic nanoseconds. Thread-safe.
+ * Records, for the last few configuration revisions from the authority, when this node applied each
+ * revision and when it was first healthy with it. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class ApplyHistory {
-    static final int KEPT = 16;
+    static final int MAX_REVISIONS = 16;
 
-    private final Deque<Arrival> latest = new ArrayDeque<>();
-    private @Nullable View seen;
+    private final Deque<AppliedRevision> revisions = new ArrayDeque<>();
+    private @Nullable View lastView;
 
     /**
      * A configuration revision that this node has applied.
-     * @param told the digest of the node's configuration, as computed by {@link GrantDigest#told}
-     * @param fresh whether the revision arrived while the agent was running; otherwise it may have been applied long before
-     * @param carriedAt the time at which the node was first healthy with this revision, or null if it has not been yet
+     *
+     * @param digest the digest of the node's configuration, as computed by {@link
+     *     GrantDigest#expectedOn}
+     * @param fresh whether the revision arrived while the agent was running; otherwise it may have
+     *     been applied long before
+     * @param healthyAt the time at which the node was first healthy with this revision, or null if
+     *     it has not been yet
      */
-    public record Arrival(String told, boolean fresh, long heldAt, @Nullable Long carriedAt) {}
+    public record AppliedRevision(
+            String digest, boolean fresh, long appliedAt, @Nullable Long healthyAt) {}
 
     /**
-     * Records that the plan for a view is fully applied to the host. The call is cheap unless the authority's records have changed.
+     * Records that the plan for a view is fully applied to the host. The call is cheap unless the
+     * authority's records have changed.
      */
-    synchronized void held(View view, Subject self, long at) {
-        var before = seen;
-        seen = view;
-        if (before != null && saysTheSame(before, view)) {
+    synchronized void onApplied(View view, Subject self, long at) {
+        var before = lastView;
+        lastView = view;
+        if (before != null && hasSameConfig(before, view)) {
             return;
         }
-        var told = GrantDigest.told(view, self);
-        if (latest.isEmpty() || !latest.getLast().told().equals(told)) {
-            latest.addLast(new Arrival(told, !latest.isEmpty(), at, null));
-            if (latest.size() > KEPT) {
-                latest.removeFirst();
+        var digest = GrantDigest.expectedOn(view, self);
+        if (revisions.isEmpty() || !revisions.getLast().digest().equals(digest)) {
+            revisions.addLast(new AppliedRevision(digest, !revisions.isEmpty(), at, null));
+            if (revisions.size() > MAX_REVISIONS) {
+                revisions.removeFirst();
             }
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // the identity check is only a shortcut
-    private static boolean saysTheSame(View before, View now) {
+    private static boolean hasSameConfig(View before, View now) {
         if (before == now) {
             return true;
         }
         var change = now.since(before);
-        return change.granted().isEmpty()
+        return change.changedGrants().isEmpty()
                 && change.communities().isEmpty()
                 && Objects.equals(before.settings(), now.settings());
     }
 
-    /**
-     * Returns whether the node has not yet been healthy with the latest revision.
-     */
-    synchronized boolean isAwaited() {
-        return !latest.isEmpty() && latest.getLast().carriedAt() == null;
+    /** Returns whether the node has not yet been healthy with the latest revision. */
+    synchronized boolean isPending() {
+        return !revisions.isEmpty() && revisions.getLast().healthyAt() == null;
     }
 
-    /**
-     * Records that the node is healthy with the latest applied revision.
-     */
-    synchronized void carried(long at) {
-        if (isAwaited()) {
-            var last = latest.removeLast();
-            latest.addLast(new Arrival(last.told(), last.fresh(), last.heldAt(), at));
+    /** Records that the node is healthy with the latest applied revision. */
+    synchronized void onHealthy(long at) {
+        if (isPending()) {
+            var last = revisions.removeLast();
+            revisions.addLast(
+                    new AppliedRevision(last.digest(), last.fresh(), last.appliedAt(), at));
         }
     }
 
-    /**
-     * Returns the retained revisions, oldest first.
-     */
-    public synchronized List<Arrival> latest() {
-        return List.copyOf(latest);
+    /** Returns the retained revisions, oldest first. */
+    public synchronized List<AppliedRevision> revisions() {
+        return List.copyOf(revisions);
     }
 }

@@ -12,28 +12,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises and clears the faults for problems that prevent a node from applying its records: no valid plan, overlapping networks, or missing IPv6 support.
+ * Raises and clears the faults for problems that prevent a node from applying its records: no valid
+ * plan, overlapping networks, or missing IPv6 support.
  */
 public record ConfigFaults(Faults faults) {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigFaults.class);
 
     /**
-     * Raises a fault if no plan can be computed from the records, or clears the fault if the argument is null. The previous plan stays in effect meanwhile.
+     * Raises a fault if no plan can be computed from the records, or clears the fault if the
+     * argument is null. The previous plan stays in effect meanwhile.
      */
-    public void ofPlan(@Nullable RuntimeException why) {
-        if (why == null) {
+    public void checkPlan(@Nullable RuntimeException cause) {
+        if (cause == null) {
             faults.clear("plan");
         } else {
-            LOG.atError().setCause(why).log("failed to compute a plan from the current records");
-            faults.say("plan", "cannot compute a plan from the current records, so the previous plan" + " stays in effect: " + why);
+            LOG.atError().setCause(cause).log("failed to compute a plan from the current records");
+            faults.raise(
+                    "plan",
+                    "cannot compute a plan from the current records, so the previous plan"
+                            + " stays in effect: "
+                            + cause);
         }
     }
 
     /**
-     * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the fault otherwise.
+     * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the
+     * fault otherwise.
+     *
      * @param prefixes maps each overlapping host prefix to the fabric prefix that it overlaps
      */
-    public void ofUnderlay(SortedMap<Cidr, Cidr> prefixes) {
+    public void checkUnderlay(SortedMap<Cidr, Cidr> prefixes) {
         if (prefixes.isEmpty()) {
             faults.clear("underlay");
             return;
@@ -42,23 +50,30 @@ public record ConfigFaults(Faults faults) {
                 prefixes.entrySet().stream()
                         .map(each -> each.getKey() + " overlaps " + each.getValue())
                         .collect(Collectors.joining(", "));
-        faults.say(
+        faults.raise(
                 "underlay",
-                ("this host's network overlaps the fabric's address range (%s), so" + " fabric nodes in that range are unreachable from here: renumber" + " one of the networks, or choose a different fabricCIDR when you" + " create the fabric").formatted(overlaps));
+                ("this host's network overlaps the fabric's address range (%s), so"
+                                + " fabric nodes in that range are unreachable from here: renumber"
+                                + " one of the networks, or choose a different fabricCIDR when you"
+                                + " create the fabric")
+                        .formatted(overlaps));
     }
 
     /**
-     * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6 support, and clears the fault otherwise.
+     * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6
+     * support, and clears the fault otherwise.
      */
-    public void ofAddress(View view, Plan plan) {
+    public void checkAddress(View view, Plan plan) {
         var own = view.grant(plan.self());
         if (own != null
                 && view.settings() != null
                 && own.payload().fabricAddress().isV6()
                 && plan.ownAddress() == null) {
-            faults.say(
+            faults.raise(
                     "address",
-                    "IPv6 is disabled on this host, but the fabric uses IPv6 node" + " addresses (fabricCIDR): enable it with 'sysctl -w" + " net.ipv6.conf.all.disable_ipv6=0' and restart the node");
+                    "IPv6 is disabled on this host, but the fabric uses IPv6 node"
+                            + " addresses (fabricCIDR): enable it with 'sysctl -w"
+                            + " net.ipv6.conf.all.disable_ipv6=0' and restart the node");
         } else {
             faults.clear("address");
         }

@@ -5,23 +5,15 @@ package io.selvedge.node.status;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.server.DnsServer;
 
-/**
- * The lifecycle state of a node's DNS server.
- */
+/** The lifecycle state of a node's DNS server. */
 public sealed interface DnsServerState {
-    /**
-     * The DNS server is disabled or has no address to listen on.
-     */
+    /** The DNS server is disabled or has no address to listen on. */
     record Off() implements DnsServerState {}
 
-/**
-     * The DNS server is enabled but has not started yet.
-     */
+    /** The DNS server is enabled but has not started yet. */
     record Starting() implements DnsServerState {}
 
-    /**
-     * The DNS server is running and serves the given cluster domain.
-     */
-    record Served(DnsServer server, DomainName domain, DnsServer.Condition condition)
+    /** The DNS server is running and serves the given cluster domain. */
+    record Running(DnsServer server, DomainName domain, DnsServer.Status condition)
             implements DnsServerState {}
 }

@@ -11,55 +11,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The active faults of a node, with at most one message per component. The messages describe what a user can do. A component keeps retrying while it has a fault, and clears the fault when it recovers. Thread-safe.
+ * The active faults of a node, with at most one message per component. The messages describe what a
+ * user can do. A component keeps retrying while it has a fault, and clears the fault when it
+ * recovers. Thread-safe.
  */
 public final class Faults {
     private static final Logger LOG = LoggerFactory.getLogger(Faults.class);
 
-    private final ConcurrentSkipListMap<String, String> standing = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<String, String> active = new ConcurrentSkipListMap<>();
     private volatile Listener listener = (_, _, _) -> {};
 
-    /**
-     * A listener that is called when a fault is raised, changed or cleared. Must not block.
-     */
+    /** A listener that is called when a fault is raised, changed or cleared. Must not block. */
     @FunctionalInterface
     public interface Listener {
-        void changed(String part, String words, boolean mended);
+        void changed(String component, String message, boolean cleared);
     }
 
-    /**
-     * Sets the listener, replacing any previous listener.
-     */
-    public void tell(Listener told) {
-        listener = told;
+    /** Sets the listener, replacing any previous listener. */
+    public void setListener(Listener newListener) {
+        listener = newListener;
     }
 
     /**
      * Raises or updates the fault of a component. A repeated identical message is not logged again.
      */
-    public void say(String part, @Nullable String what) {
-        var words = what == null ? "failed without an error message" : what;
-        if (!words.equals(standing.put(part, words))) {
-            LOG.atWarn().addKeyValue("part", part).log("{}", words);
-            listener.changed(part, words, false);
+    public void raise(String component, @Nullable String description) {
+        var message = description == null ? "failed without an error message" : description;
+        if (!message.equals(active.put(component, message))) {
+            LOG.atWarn().addKeyValue("part", component).log("{}", message);
+            listener.changed(component, message, false);
         }
     }
 
-    /**
-     * Clears the fault of a component, if it has one.
-     */
-    public void clear(String part) {
-        var words = standing.remove(part);
-        if (words != null) {
-            listener.changed(part, words, true);
-            LOG.atInfo().addKeyValue("part", part).log("fault cleared");
+    /** Clears the fault of a component, if it has one. */
+    public void clear(String component) {
+        var message = active.remove(component);
+        if (message != null) {
+            listener.changed(component, message, true);
+            LOG.atInfo().addKeyValue("part", component).log("fault cleared");
         }
     }
 
-    /**
-     * Returns a snapshot of the active faults, by component.
-     */
-    public SortedMap<String, String> standing() {
-        return Collections.unmodifiableSortedMap(new TreeMap<>(standing));
+    /** Returns a snapshot of the active faults, by component. */
+    public SortedMap<String, String> active() {
+        return Collections.unmodifiableSortedMap(new TreeMap<>(active));
     }
 }

@@ -22,48 +22,46 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the last few minutes of each tunnel on this node: the actions taken, the state changes and the packet counters. Memory use is bounded to a few kilobytes per peer. Thread-safe.
+ * Records the last few minutes of each tunnel on this node: the actions taken, the state changes
+ * and the packet counters. Memory use is bounded to a few kilobytes per peer. Thread-safe.
  */
 public final class FlightRecorder {
-    static final int NOTES = 40;
+    static final int MAX_EVENTS = 40;
 
-    /**
-     * The number of packet counter samples per peer, which covers five minutes.
-     */
-    static final int SAMPLES = 30;
+    /** The number of packet counter samples per peer, which covers five minutes. */
+    static final int MAX_SAMPLES = 30;
 
     static final long SAMPLE_MILLIS = 10_000;
 
     private final LongSupplier millis;
-    private final Map<String, Tape> tapes = new HashMap<>();
+    private final Map<String, History> histories = new HashMap<>();
     private volatile Consumer<String> listener = _ -> {};
 
-    /**
-     * A recorded event, with its age in milliseconds.
-     */
-    public record Note(long age, String says) {}
+    /** A recorded event, with its age in milliseconds. */
+    public record Event(long age, String message) {}
 
-    private record Line(long at, String says) {}
+    private record Line(long at, String message) {}
 
     private record Sample(long at, long in, long out) {}
 
-    private static final class Tape {
+    private static final class History {
         private final ArrayDeque<Line> lines = new ArrayDeque<>(4);
         private final ArrayDeque<Sample> samples = new ArrayDeque<>(4);
 
         /**
-         * A copy of the events that led to the last failure, which a long outage would otherwise evict.
+         * A copy of the events that led to the last failure, which a long outage would otherwise
+         * evict.
          */
         private List<Line> beforeFailure = List.of();
 
         private @Nullable PeerPath path;
         private @Nullable PeerHealth health;
 
-        void add(long at, String says) {
-            if (lines.isEmpty() || !lines.getLast().says().equals(says)) {
-                lines.add(new Line(at, says));
+        void add(long at, String message) {
+            if (lines.isEmpty() || !lines.getLast().message().equals(message)) {
+                lines.add(new Line(at, message));
             }
-            if (lines.size() > NOTES) {
+            if (lines.size() > MAX_EVENTS) {
                 lines.removeFirst();
             }
         }
@@ -80,140 +78,141 @@ public final class FlightRecorder {
         }
     }
 
-    /**
-     * Creates a recorder that uses the given monotonic clock, in milliseconds.
-     */
+    /** Creates a recorder that uses the given monotonic clock, in milliseconds. */
     public FlightRecorder(LongSupplier millis) {
         this.millis = millis;
     }
 
     /**
-     * Sets the listener that receives the name of each peer whose tunnel fails. The listener must not block.
+     * Sets the listener that receives the name of each peer whose tunnel fails. The listener must
+     * not block.
      */
-    public void onFailure(Consumer<String> told) {
-        listener = told;
+    public void onFailure(Consumer<String> newListener) {
+        listener = newListener;
+    }
+
+    /** Records an action on the tunnel to a peer. */
+    public synchronized void note(String peer, String message) {
+        history(peer).add(millis.getAsLong(), message);
     }
 
     /**
-     * Records an action on the tunnel to a peer.
+     * Records the observed paths and packet counters, and discards the history of peers that are no
+     * longer in the plan.
      */
-    public synchronized void note(String peer, String says) {
-        tape(peer).add(millis.getAsLong(), says);
-    }
-
-    /**
-     * Records the observed paths and packet counters, and discards the history of peers that are no longer in the plan.
-     */
-    public synchronized void see(Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
+    public synchronized void observe(
+            Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
         long now = millis.getAsLong();
-        tapes.keySet().retainAll(paths.keySet());
+        histories.keySet().retainAll(paths.keySet());
         for (var peer : plan.peers().values()) {
             var path = paths.get(peer.name());
-            var tape = tape(peer.name());
-            var before = tape.path;
-            var associations = observed.with(peer);
-            if (tape.samples.isEmpty() || now - tape.samples.getLast().at() >= SAMPLE_MILLIS) {
-                sample(tape, associations, now);
+            var history = history(peer.name());
+            var before = history.path;
+            var ikeSas = observed.with(peer);
+            if (history.samples.isEmpty()
+                    || now - history.samples.getLast().at() >= SAMPLE_MILLIS) {
+                sample(history, ikeSas, now);
             }
             if (path != null && !path.equals(before)) {
-                tape.path = path;
-                tape.add(now, words(path, associations));
-                if (before != null && isOwn(before) && !isOwn(path) && peer.connection() != null) {
-                    failed(peer.name(), tape);
+                history.path = path;
+                history.add(now, description(path, ikeSas));
+                if (before != null
+                        && isDirect(before)
+                        && !isDirect(path)
+                        && peer.connection() != null) {
+                    failed(peer.name(), history);
                 }
             }
         }
     }
 
-    /**
-     * Records a health probe result if it differs from the previous result.
-     */
-    public synchronized void see(PeerHealth health) {
-        var tape = tape(health.peer());
-        var before = tape.health;
-        tape.health = health;
+    /** Records a health probe result if it differs from the previous result. */
+    public synchronized void observe(PeerHealth health) {
+        var history = history(health.peer());
+        var before = history.health;
+        history.health = health;
         if (before == null
                 || before.health() != health.health()
                 || !Objects.equals(before.fault(), health.fault())) {
             var fault = health.fault();
-            tape.add(
+            history.add(
                     millis.getAsLong(),
                     "probes: "
                             + lower(health.health())
-                            + (fault == null ? "" : "; " + fault.words()));
+                            + (fault == null ? "" : "; " + fault.message()));
             if (before != null
-                    && before.health() != Health.DEAD
+                    && before.health() != Health.DOWN
                     && before.health() != Health.UNKNOWN
-                    && health.health() == Health.DEAD) {
-                failed(health.peer(), tape);
+                    && health.health() == Health.DOWN) {
+                failed(health.peer(), history);
             }
         }
     }
 
-    /**
-     * Returns all recorded events for a peer, oldest first.
-     */
-    public synchronized List<Note> of(String peer) {
-        var tape = tapes.get(peer);
+    /** Returns all recorded events for a peer, oldest first. */
+    public synchronized List<Event> of(String peer) {
+        var history = histories.get(peer);
         long now = millis.getAsLong();
-        return tape == null
+        return history == null
                 ? List.of()
-                : Stream.concat(tape.beforeFailure.stream(), tape.all())
+                : Stream.concat(history.beforeFailure.stream(), history.all())
                         .distinct()
                         .sorted(Comparator.comparingLong(Line::at))
-                        .map(line -> new Note(now - line.at(), line.says()))
+                        .map(line -> new Event(now - line.at(), line.message()))
                         .toList();
     }
 
     /**
-     * Returns whether a tunnel failure is recorded for a peer. Returns false for a peer that is no longer in the plan.
+     * Returns whether a tunnel failure is recorded for a peer. Returns false for a peer that is no
+     * longer in the plan.
      */
     public synchronized boolean hasFailed(String peer) {
-        var tape = tapes.get(peer);
-        return tape != null && !tape.beforeFailure.isEmpty();
+        var history = histories.get(peer);
+        return history != null && !history.beforeFailure.isEmpty();
     }
 
-    private void failed(String peer, Tape tape) {
-        tape.beforeFailure = tape.all().toList();
+    private void failed(String peer, History history) {
+        history.beforeFailure = history.all().toList();
         listener.accept(peer);
     }
 
-    private Tape tape(String peer) {
-        return tapes.computeIfAbsent(peer, _ -> new Tape());
+    private History history(String peer) {
+        return histories.computeIfAbsent(peer, _ -> new History());
     }
 
-    private static void sample(Tape tape, List<IkeSa> associations, long now) {
-        var children =
-                associations.stream()
+    private static void sample(History history, List<IkeSa> ikeSas, long now) {
+        var childSas =
+                ikeSas.stream()
                         .flatMap(each ->
                                 Stream.concat(each.children().stream(), each.transit().stream()))
                         .toList();
-        if (!children.isEmpty()) {
-            tape.samples.add(
+        if (!childSas.isEmpty()) {
+            history.samples.add(
                     new Sample(
                             now,
-                            children.stream().mapToLong(IkeSa.Child::packetsIn).sum(),
-                            children.stream().mapToLong(IkeSa.Child::packetsOut).sum()));
+                            childSas.stream().mapToLong(IkeSa.Child::packetsIn).sum(),
+                            childSas.stream().mapToLong(IkeSa.Child::packetsOut).sum()));
         }
-        if (tape.samples.size() > SAMPLES) {
-            tape.samples.removeFirst();
+        if (history.samples.size() > MAX_SAMPLES) {
+            history.samples.removeFirst();
         }
     }
 
-    private static boolean isOwn(PeerPath path) {
-        return path.way() == PeerPath.Way.DIRECT || path.way() == PeerPath.Way.LAN;
+    private static boolean isDirect(PeerPath path) {
+        return path.type() == PeerPath.PathType.DIRECT || path.type() == PeerPath.PathType.LAN;
     }
 
-    private static String words(PeerPath path, List<IkeSa> associations) {
-        var words = new StringBuilder("path: ").append(lower(path.way()));
-        if (path.course().relay() != null) {
-            words.append(" via ").append(path.course().relay());
+    private static String description(PeerPath path, List<IkeSa> ikeSas) {
+        var description = new StringBuilder("path: ").append(lower(path.type()));
+        if (path.details().relay() != null) {
+            description.append(" via ").append(path.details().relay());
         }
-        if (path.course().standby()) {
-            words.append(", standby");
+        if (path.details().standby()) {
+            description.append(", standby");
         }
-        for (var each : associations) {
-            words.append("; IKE SA ")
+        for (var each : ikeSas) {
+            description
+                    .append("; IKE SA ")
                     .append(each.id())
                     .append(' ')
                     .append(lower(each.state()))
@@ -222,6 +221,6 @@ public final class FlightRecorder {
                     .append(" port ")
                     .append(each.remotePort());
         }
-        return words.toString();
+        return description.toString();
     }
 }

@@ -10,52 +10,51 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks the time of the last heartbeat of each component of the node agent, to detect hung threads. Thread-safe.
+ * Tracks the time of the last heartbeat of each component of the node agent, to detect hung
+ * threads. Thread-safe.
  */
 public final class Heartbeats {
     private final LongSupplier nanos;
     private final Map<String, Long> last = new ConcurrentHashMap<>();
 
-    /**
-     * Creates a tracker that uses the given monotonic clock, in nanoseconds.
-     */
+    /** Creates a tracker that uses the given monotonic clock, in nanoseconds. */
     public Heartbeats(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
     /**
-     * Records a heartbeat. From now on, the component is expected to send a heartbeat every second or two.
+     * Records a heartbeat. From now on, the component is expected to send a heartbeat every second
+     * or two.
      */
-    public void beat(String part) {
-        last.put(part, nanos.getAsLong());
+    public void beat(String component) {
+        last.put(component, nanos.getAsLong());
     }
 
-    /**
-     * Marks a component as unrecoverable, by treating its last heartbeat as one day old.
-     */
-    public void giveUp(String part) {
-        last.put(part, nanos.getAsLong() - Duration.ofDays(1).toNanos());
+    /** Marks a component as unrecoverable, by treating its last heartbeat as one day old. */
+    public void markFailed(String component) {
+        last.put(component, nanos.getAsLong() - Duration.ofDays(1).toNanos());
     }
 
     /**
      * Marks a component as idle, so that no heartbeats are expected until its next {@link #beat}.
      */
-    public void rest(String part) {
-        last.remove(part);
+    public void markIdle(String component) {
+        last.remove(component);
     }
 
     /**
-     * Returns the components whose last heartbeat is older than the timeout, each with the age of that heartbeat.
+     * Returns the components whose last heartbeat is older than the timeout, each with the age of
+     * that heartbeat.
      */
-    public SortedMap<String, Duration> silentFor(Duration patience) {
+    public SortedMap<String, Duration> overdue(Duration timeout) {
         long now = nanos.getAsLong();
-        var silent = new TreeMap<String, Duration>();
-        last.forEach((part, at) -> {
-            var silence = Duration.ofNanos(now - at);
-            if (silence.compareTo(patience) > 0) {
-                silent.put(part, silence);
+        var result = new TreeMap<String, Duration>();
+        last.forEach((component, at) -> {
+            var age = Duration.ofNanos(now - at);
+            if (age.compareTo(timeout) > 0) {
+                result.put(component, age);
             }
         });
-        return silent;
+        return result;
     }
 }

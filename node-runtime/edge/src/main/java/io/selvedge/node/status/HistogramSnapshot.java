@@ -9,10 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable histogram of durations. Snapshots from several nodes can be merged.
- * @param counts the number of samples per bucket, keyed by the bucket's upper bound in seconds; infinity is the overflow bucket
+ *
+ * @param counts the number of samples per bucket, keyed by the bucket's upper bound in seconds;
+ *     infinity is the overflow bucket
  */
 public record HistogramSnapshot(SortedMap<Double, Long> counts) {
-    public static final HistogramSnapshot NOTHING = new HistogramSnapshot(new TreeMap<>());
+    public static final HistogramSnapshot EMPTY = new HistogramSnapshot(new TreeMap<>());
 
     public HistogramSnapshot {
         counts = Collections.unmodifiableSortedMap(new TreeMap<>(counts));
@@ -23,27 +25,25 @@ public record HistogramSnapshot(SortedMap<Double, Long> counts) {
      */
     public static HistogramSnapshot of(Histogram histogram) {
         var counts = new TreeMap<Double, Long>();
-        var upTo = histogram.upTo();
-        for (int bucket = 0; bucket < upTo.length; bucket++) {
-            long here = upTo[bucket] - (bucket == 0 ? 0 : upTo[bucket - 1]);
-            if (here > 0) {
+        var cumulative = histogram.cumulativeCounts();
+        for (int bucket = 0; bucket < cumulative.length; bucket++) {
+            long inBucket = cumulative[bucket] - (bucket == 0 ? 0 : cumulative[bucket - 1]);
+            if (inBucket > 0) {
                 boolean bounded = bucket < Histogram.BOUNDS.size();
-                counts.put(bounded ? Histogram.BOUNDS.get(bucket) : Double.POSITIVE_INFINITY, here);
+                counts.put(
+                        bounded ? Histogram.BOUNDS.get(bucket) : Double.POSITIVE_INFINITY,
+                        inBucket);
             }
         }
         return new HistogramSnapshot(counts);
     }
 
-    /**
-     * Returns a copy with one more sample of the given number of seconds.
-     */
+    /** Returns a copy with one more sample of the given number of seconds. */
     public HistogramSnapshot with(double seconds) {
         return with(new HistogramSnapshot(new TreeMap<>(Collections.singletonMap(seconds, 1L))));
     }
 
-    /**
-     * Returns the sum of both snapshots, which may have different bucket bounds.
-     */
+    /** Returns the sum of both snapshots, which may have different bucket bounds. */
     public HistogramSnapshot with(HistogramSnapshot other) {
         var sum = new TreeMap<>(counts);
         other.counts.forEach((seconds, count) -> sum.merge(seconds, count, Long::sum));
@@ -55,7 +55,8 @@ public record HistogramSnapshot(SortedMap<Double, Long> counts) {
     }
 
     /**
-     * Returns the given percentile (1 to 100) in seconds. Returns null if there are no samples or if the percentile is in the overflow bucket.
+     * Returns the given percentile (1 to 100) in seconds. Returns null if there are no samples or
+     * if the percentile is in the overflow bucket.
      */
     public @Nullable Double percentile(int percent) {
         long rank = Math.ceilDiv(count() * percent, 100);

@@ -8,29 +8,21 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counts the operations that this process has applied to the host, by driver. Thread-safe.
- */
+/** Counts the operations that this process has applied to the host, by driver. Thread-safe. */
 public final class OperationLedger {
-    /**
-     * The prefix of the cause of an operation that reverts a change made by another program.
-     */
-    public static final String DRIFT = "drift: ";
+    /** The prefix of the cause of an operation that reverts a change made by another program. */
+    public static final String DRIFT_PREFIX = "drift: ";
 
     private final Consumer<Operation> listener;
     private final SortedMap<String, Entry> entries = new TreeMap<>();
 
-    /**
-     * The operation count of one driver, with the cause and the time of the last operation.
-     */
+    /** The operation count of one driver, with the cause and the time of the last operation. */
     public record Entry(long count, @Nullable String lastCause, @Nullable Instant lastAt) {}
 
-    /**
-     * A batch of operations that a driver was given to apply, with its cause.
-     */
+    /** A batch of operations that a driver was given to apply, with its cause. */
     public record Operation(String driver, int count, String cause) {
         public boolean isDrift() {
-            return cause.startsWith(DRIFT);
+            return cause.startsWith(DRIFT_PREFIX);
         }
     }
 
@@ -40,20 +32,20 @@ public final class OperationLedger {
 
     /**
      * Creates a ledger with a listener.
-     * @param listener called for each batch of operations, on the thread that records it; must not block
+     *
+     * @param listener called for each batch of operations, on the thread that records it; must not
+     *     block
      */
     public OperationLedger(Consumer<Operation> listener) {
         this.listener = listener;
     }
 
-    /**
-     * Registers a driver, so that it is listed with a count of zero before its first operation.
-     */
-    public synchronized void open(String driver) {
+    /** Registers a driver, so that it is listed with a count of zero before its first operation. */
+    public synchronized void register(String driver) {
         entries.putIfAbsent(driver, new Entry(0, null, null));
     }
 
-    public void note(String driver, int operations, String cause, Instant at) {
+    public void add(String driver, int operations, String cause, Instant at) {
         count(driver, operations, cause, at);
         listener.accept(new Operation(driver, operations, cause));
     }

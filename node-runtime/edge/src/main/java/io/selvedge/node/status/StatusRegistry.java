@@ -13,7 +13,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.EndpointLocality;
 import io.selvedge.replication.gossip.RateClass;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.service.Services;
 import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
@@ -30,87 +30,95 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the latest status snapshot that each of the node agent's actors has published. Readers never wait for an actor.
+ * Stores the latest status snapshot that each of the node agent's actors has published. Readers
+ * never wait for an actor.
  */
 public final class StatusRegistry {
     /**
-     * The status of record replication: the node's grant, the digests of its records, and whether a cloud node was recently reachable.
-     * @param refusals the number of rejected messages since the replication actor started, by cause
+     * The status of record replication: the node's grant, the digests of its records, and whether a
+     * cloud node was recently reachable.
+     *
+     * @param rejections the number of rejected messages since the replication actor started, by
+     *     cause
      */
-    public record Fabric(
+    public record Replication(
             @Nullable NodeGrant grant,
             SortedMap<Scope, String> digests,
             boolean inSync,
-            boolean cloudHeard,
-            SortedMap<Refusal, Long> refusals,
-            Gossiped gossiped) {}
+            boolean cloudReachable,
+            SortedMap<RejectionReason, Long> rejections,
+            GossipStats gossipStats) {}
 
     /**
-     * The number and size of the stored records, and the gossip traffic since the replication actor started.
+     * The number and size of the stored records, and the gossip traffic since the replication actor
+     * started.
      */
-    public record Gossiped(
+    public record GossipStats(
             long records,
             long recordBytes,
             long sent,
             long sentBytes,
             long received,
             long receivedBytes) {
-        public static final Gossiped NOTHING = new Gossiped(0, 0, 0, 0, 0, 0);
+        public static final GossipStats EMPTY = new GossipStats(0, 0, 0, 0, 0, 0);
     }
 
     /**
-     * The plan of the last reconcile pass, and whether it was applied completely. {@link Faults} describe the stages that failed.
+     * The plan of the last reconcile pass, and whether it was applied completely. {@link Faults}
+     * describe the stages that failed.
+     *
      * @param plan the plan, or null before the first pass
      */
-    public record Machine(@Nullable Plan plan, boolean clean) {}
+    public record HostState(@Nullable Plan plan, boolean fullyApplied) {}
 
     /**
-     * The current path to each peer, by peer name. {@code complete} is true if every peer in the plan is reachable.
+     * The current path to each peer, by peer name. {@code complete} is true if every peer in the
+     * plan is reachable.
      */
     public record Paths(SortedMap<String, PeerPath> peers, boolean complete) {}
 
-    /**
-     * The health of pod traffic through each tunnel, by peer name.
-     */
+    /** The health of pod traffic through each tunnel, by peer name. */
     public record Tunnels(SortedMap<String, PeerHealth> health) {
         public Tunnels {
             health = Collections.unmodifiableSortedMap(new TreeMap<>(health));
         }
 
         /**
-         * Returns the time of the last successful probe, by peer name. Peers that have never responded are omitted.
+         * Returns the time of the last successful probe, by peer name. Peers that have never
+         * responded are omitted.
+         *
          * @param millis the current time of the monotonic clock, in milliseconds
          */
-        public SortedMap<String, Instant> provenAt(Instant now, long millis) {
-            var proven = new TreeMap<String, Instant>();
+        public SortedMap<String, Instant> lastProbeSuccess(Instant now, long millis) {
+            var times = new TreeMap<String, Instant>();
             health.forEach((peer, known) -> {
-                if (known.provenAt() != HealthProbeHistory.Proof.NEVER) {
-                    proven.put(peer, now.minusMillis(millis - known.provenAt()));
+                if (known.lastReplyAt() != HealthProbeHistory.ProbeSummary.NEVER) {
+                    times.put(peer, now.minusMillis(millis - known.lastReplyAt()));
                 }
             });
-            return proven;
+            return times;
         }
     }
 
     /**
      * The fabric addresses of the peers whose tunnels are throttled because they flood this node.
      */
-    public record Slowed(Set<IpAddress> peers) {}
+    public record Throttled(Set<IpAddress> peers) {}
 
     /**
-     * The status of the report outbox. {@code failure} is the error message if the outbox cannot be written to disk.
+     * The status of the report outbox. {@code failure} is the error message if the outbox cannot be
+     * written to disk.
      */
     public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
-    /**
-     * The node's current view and the plan that was computed from it.
-     */
-    public record Decided(View view, Plan plan) {
+    /** The node's current view and the plan that was computed from it. */
+    public record ViewAndPlan(View view, Plan plan) {
         /**
-         * Returns the name of the only node that is known to have pods in a prefix, or else the prefix as text.
+         * Returns the name of the only node that is known to have pods in a prefix, or else the
+         * prefix as text.
          */
         public String owner(Cidr prefix) {
-            var node = view.podsIn(prefix);
+            var node = view.podCidrOwner(prefix);
             var grant = node == null ? null : view.grant(node);
             return grant == null ? prefix.toString() : grant.payload().name();
         }
@@ -118,143 +126,136 @@ public final class StatusRegistry {
 
     /**
      * The inputs from which the service rules were last computed.
-     * @param around the node's locality data for selecting endpoints, or null if there are no service rules
+     *
+     * @param locality the node's locality data for selecting endpoints, or null if there are no
+     *     service rules
      * @param podSource the name of the source of the running pods, or empty if there is none
      */
-    public record Serving(Services services, @Nullable EndpointLocality around, String podSource) {}
+    public record ServiceState(
+            Services services, @Nullable EndpointLocality locality, String podSource) {}
 
-    /**
-     * The key in {@link #faults()} for the fault that this host no longer has a grant.
-     */
-    public static final String GRANT = "grant";
+    /** The key in {@link #faults()} for the fault that this host no longer has a grant. */
+    public static final String GRANT_FAULT = "grant";
 
-    private static final Fabric NOTHING =
-            new Fabric(null, new TreeMap<>(), false, false, new TreeMap<>(), Gossiped.NOTHING);
+    private static final Replication EMPTY =
+            new Replication(
+                    null, new TreeMap<>(), false, false, new TreeMap<>(), GossipStats.EMPTY);
 
-    private final FlightRecorder flights = new FlightRecorder(SteadyClock::nowMillis);
-    private final FloodDetector talkers = new FloodDetector(this::tierBeforeHub);
+    private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
+    private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
     private final Faults faults = new Faults();
-    private final Faults notes = new Faults();
+    private final Faults warnings = new Faults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
-    private final ChangeTimes changes = new ChangeTimes(() -> health() == Health.CARRIES);
-    private final ApplyHistory arrivals = new ApplyHistory();
+    private final ChangeLatencies changeLatencies =
+            new ChangeLatencies(() -> health() == Health.HEALTHY);
+    private final ApplyHistory applyHistory = new ApplyHistory();
     private volatile Supplier<@Nullable Long> dropped = () -> null;
     private final ConcurrentSkipListMap<String, Supplier<Backlog>> queues =
             new ConcurrentSkipListMap<>();
     private volatile Reports reports = new Reports(null, null);
-    private volatile Slowed slowed = new Slowed(Set.of());
-    private volatile DnsServerState naming = new DnsServerState.Off();
+    private volatile Throttled throttled = new Throttled(Set.of());
+    private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile List<UplinkState> uplinks = List.of();
-    private volatile Fabric fabric = NOTHING;
-    private volatile Serving serving = new Serving(Services.NONE, null, "");
-    private volatile @Nullable Decided decided;
-    private volatile Machine machine = new Machine(null, false);
-    private final CompletableFuture<Void> begun = new CompletableFuture<>();
+    private volatile Replication replication = EMPTY;
+    private volatile ServiceState serviceState = new ServiceState(Services.NONE, null, "");
+    private volatile @Nullable ViewAndPlan viewAndPlan;
+    private volatile HostState host = new HostState(null, false);
+    private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile Tunnels tunnels = new Tunnels(new TreeMap<>());
     private volatile Paths paths = new Paths(new TreeMap<>(), false);
 
-    public FlightRecorder flights() {
-        return flights;
+    public FlightRecorder flightRecorder() {
+        return flightRecorder;
     }
 
-    /**
-     * Returns the node's active faults, which any component may raise or clear.
-     */
+    /** Returns the node's active faults, which any component may raise or clear. */
     public Faults faults() {
         return faults;
     }
 
     /**
-     * Returns the node's warnings, which users should see but which do not affect the node's health.
+     * Returns the node's warnings, which users should see but which do not affect the node's
+     * health.
      */
-    public Faults notes() {
-        return notes;
+    public Faults warnings() {
+        return warnings;
     }
 
-    public Serving serving() {
-        return serving;
+    public ServiceState serviceState() {
+        return serviceState;
     }
 
-    public void leave(Serving snapshot) {
-        serving = snapshot;
+    public void publish(ServiceState snapshot) {
+        serviceState = snapshot;
     }
 
-    /**
-     * Returns the state of the configured uplinks, in order of preference.
-     */
+    /** Returns the state of the configured uplinks, in order of preference. */
     public List<UplinkState> uplinks() {
         return uplinks;
     }
 
-    public void leave(List<UplinkState> snapshot) {
+    public void publish(List<UplinkState> snapshot) {
         uplinks = List.copyOf(snapshot);
     }
 
-    public FloodDetector talkers() {
-        return talkers;
+    public FloodDetector floodDetector() {
+        return floodDetector;
     }
 
-    private @Nullable RateClass tierBeforeHub(IpAddress sender) {
-        var now = decided();
+    private @Nullable RateClass rateClassOf(IpAddress sender) {
+        var now = viewAndPlan();
         var node = now == null ? null : now.view().nodeAt(sender);
         if (now == null || node == null) {
             return null;
         }
         var own = now.view().grant(now.plan().self());
         var grant = now.view().grant(node);
-        return (own != null && own.payload().isHub() && grant != null)
+        return (own != null && own.payload().isConnectorOrAuthority() && grant != null)
                 ? RateClass.of(grant.payload())
                 : null;
     }
 
-    public Slowed slowed() {
-        return slowed;
+    public Throttled throttled() {
+        return throttled;
     }
 
-    public void leave(Slowed snapshot) {
-        slowed = snapshot;
+    public void publish(Throttled snapshot) {
+        throttled = snapshot;
     }
 
-    public DnsServerState naming() {
-        return naming;
+    public DnsServerState dnsState() {
+        return dnsState;
     }
 
-    public void leave(DnsServerState snapshot) {
-        naming = snapshot;
+    public void publish(DnsServerState snapshot) {
+        dnsState = snapshot;
     }
 
-    /**
-     * Returns the heartbeats of the node agent's components.
-     */
+    /** Returns the heartbeats of the node agent's components. */
     public Heartbeats heartbeats() {
         return heartbeats;
     }
 
-    /**
-     * Returns the tracker for the time that changes take to be applied.
-     */
-    public ChangeTimes changes() {
-        return changes;
+    /** Returns the tracker for the time that changes take to be applied. */
+    public ChangeLatencies changeLatencies() {
+        return changeLatencies;
+    }
+
+    /** Returns the history of applied configuration revisions. */
+    public ApplyHistory applyHistory() {
+        return applyHistory;
     }
 
     /**
-     * Returns the history of applied configuration revisions.
+     * Registers a queue whose backlog is read on demand. Replaces an earlier registration with the
+     * same name.
      */
-    public ApplyHistory arrivals() {
-        return arrivals;
-    }
-
-    /**
-     * Registers a queue whose backlog is read on demand. Replaces an earlier registration with the same name.
-     */
-    public void watch(String queue, Supplier<Backlog> backlog) {
+    public void registerQueue(String queue, Supplier<Backlog> backlog) {
         queues.put(queue, backlog);
     }
 
-    /**
-     * Sets the source of the number of packets that the firewall has dropped.
-     */
-    public void watchDrops(Supplier<@Nullable Long> packets) {
+    /** Sets the source of the number of packets that the firewall has dropped. */
+    public void setDropCounter(Supplier<@Nullable Long> packets) {
         dropped = packets;
     }
 
@@ -262,74 +263,73 @@ public final class StatusRegistry {
         return dropped.get();
     }
 
-    /**
-     * Returns the current backlog of each registered queue, by name.
-     */
+    /** Returns the current backlog of each registered queue, by name. */
     public SortedMap<String, Backlog> backlogs() {
         var backlogs = new TreeMap<String, Backlog>();
         queues.forEach((queue, backlog) -> backlogs.put(queue, backlog.get()));
         return backlogs;
     }
 
-    public Fabric fabric() {
-        return fabric;
+    public Replication replication() {
+        return replication;
     }
 
-    public void leave(Fabric snapshot) {
-        fabric = snapshot;
+    public void publish(Replication snapshot) {
+        replication = snapshot;
     }
 
-    /**
-     * Returns the current view and plan, or null before the fabric's settings are known.
-     */
-    public @Nullable Decided decided() {
-        return decided;
+    /** Returns the current view and plan, or null before the fabric's settings are known. */
+    public @Nullable ViewAndPlan viewAndPlan() {
+        return viewAndPlan;
     }
 
-    public void leave(Decided snapshot) {
-        decided = snapshot;
+    public void publish(ViewAndPlan snapshot) {
+        viewAndPlan = snapshot;
         if (snapshot.plan().ownAddress() == null) {
-            faults.say(
-                    GRANT,
-                    "this host no longer has a grant: its keys were revoked, or its" + " Node was removed from the manifests; to join again, use new" + " keys and a new invitation");
+            faults.raise(
+                    GRANT_FAULT,
+                    "this host no longer has a grant: its keys were revoked, or its"
+                            + " Node was removed from the manifests; to join again, use new"
+                            + " keys and a new invitation");
         } else {
-            faults.clear(GRANT);
+            faults.clear(GRANT_FAULT);
         }
-        arrive();
+        recordIfApplied();
     }
 
     @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
-                                           // changes
-    private void arrive() {
-        var latest = decided;
-        var there = machine;
-        if (latest != null && there.clean() && there.plan() == latest.plan()) {
-            arrivals.held(latest.view(), latest.plan().self(), System.nanoTime());
+    // changes
+    private void recordIfApplied() {
+        var latest = viewAndPlan;
+        var hostState = host;
+        if (latest != null && hostState.fullyApplied() && hostState.plan() == latest.plan()) {
+            applyHistory.onApplied(latest.view(), latest.plan().self(), System.nanoTime());
         }
     }
 
-    public Machine machine() {
-        return machine;
+    public HostState host() {
+        return host;
     }
 
-    public void leave(Machine snapshot) {
-        machine = snapshot;
-        arrive();
-        begun.complete(null);
+    public void publish(HostState snapshot) {
+        host = snapshot;
+        recordIfApplied();
+        started.complete(null);
     }
 
     /**
-     * Returns a stage that completes after the first reconcile pass, whether or not the pass succeeded.
+     * Returns a stage that completes after the first reconcile pass, whether or not the pass
+     * succeeded.
      */
-    public CompletionStage<Void> begun() {
-        return begun;
+    public CompletionStage<Void> started() {
+        return started;
     }
 
     public Paths paths() {
         return paths;
     }
 
-    public void leave(Paths snapshot) {
+    public void publish(Paths snapshot) {
         paths = snapshot;
     }
 
@@ -337,19 +337,19 @@ public final class StatusRegistry {
         return tunnels;
     }
 
-    public void leave(Tunnels snapshot) {
+    public void publish(Tunnels snapshot) {
         tunnels = snapshot;
-        if ((changes.isAwaited() || arrivals.isAwaited()) && isOfLatestPlan(snapshot)) {
+        if ((changeLatencies.isPending() || applyHistory.isPending()) && isOfLatestPlan(snapshot)) {
             long now = System.nanoTime();
-            changes.looked(now);
-            if (health() == Health.CARRIES) {
-                arrivals.carried(now);
+            changeLatencies.tunnelsProbed(now);
+            if (health() == Health.HEALTHY) {
+                applyHistory.onHealthy(now);
             }
         }
     }
 
     private boolean isOfLatestPlan(Tunnels snapshot) {
-        var latest = decided;
+        var latest = viewAndPlan;
         return latest != null
                 && latest.plan().peers().size() == snapshot.health().size()
                 && latest.plan().peers().values().stream()
@@ -360,29 +360,30 @@ public final class StatusRegistry {
         return reports;
     }
 
-    public void leave(Reports snapshot) {
+    public void publish(Reports snapshot) {
         reports = snapshot;
     }
 
     /**
-     * Returns the overall health of the node. The node is down if its pods can reach no peer, and degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
+     * Returns the overall health of the node. The node is down if its pods can reach no peer, and
+     * degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
      */
     public Health health() {
-        var ways = tunnels.health().values().stream().map(PeerHealth::health).toList();
-        var plan = machine.plan();
+        var peerHealth = tunnels.health().values().stream().map(PeerHealth::health).toList();
+        var plan = host.plan();
         if (plan == null
-                || (ways.isEmpty() && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
+                || (peerHealth.isEmpty() && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
             return Health.UNKNOWN;
         }
-        if (!ways.isEmpty() && ways.stream().allMatch(Health.DEAD::equals)) {
-            return Health.DEAD;
+        if (!peerHealth.isEmpty() && peerHealth.stream().allMatch(Health.DOWN::equals)) {
+            return Health.DOWN;
         }
-        if (ways.contains(Health.UNKNOWN) && !ways.contains(Health.DEAD)) {
+        if (peerHealth.contains(Health.UNKNOWN) && !peerHealth.contains(Health.DOWN)) {
             return Health.UNKNOWN;
         }
-        boolean well = machine.clean() && faults.standing().isEmpty();
-        return well && ways.stream().allMatch(Health.CARRIES::equals)
-                ? Health.CARRIES
+        boolean faultFree = host.fullyApplied() && faults.active().isEmpty();
+        return faultFree && peerHealth.stream().allMatch(Health.HEALTHY::equals)
+                ? Health.HEALTHY
                 : Health.DEGRADED;
     }
 }

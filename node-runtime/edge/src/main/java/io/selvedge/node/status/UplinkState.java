@@ -8,9 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The current state of a network interface that is configured as an uplink.
+ *
  * @param address the uplink's address, or null while it has no address or no default route
  * @param budget the monthly data budget, or null if the uplink is not metered
- * @param usage the data used in the current period, or null if the uplink is not metered or has never been present
+ * @param usage the data used in the current period, or null if the uplink is not metered or has
+ *     never been present
  */
 public record UplinkState(
         String device,
@@ -18,20 +20,14 @@ public record UplinkState(
         @Nullable IpAddress address,
         @Nullable DataBudget budget,
         DataBudget.@Nullable Usage usage) {
-    /**
-     * The current role or availability of an uplink.
-     */
+    /** The current role or availability of an uplink. */
     public enum Use {
-        CARRIES,
+        ACTIVE,
         STANDBY,
-        /**
-         * The uplink would be selected, but it is losing packets.
-         */
+        /** The uplink would be selected, but it is losing packets. */
         FAILING,
-        SPENT,
-        /**
-         * The uplink has no carrier, no address or no default route.
-         */
+        EXHAUSTED,
+        /** The uplink has no carrier, no address or no default route. */
         DOWN
     }
 }

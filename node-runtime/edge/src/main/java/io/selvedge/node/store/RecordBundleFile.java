@@ -15,26 +15,21 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Reads and writes a file of signed records, each stored as a four-byte big-endian length followed by the record's bytes. Only the owner can read the file, because the records include the LAN key.
+ * Reads and writes a file of signed records, each stored as a four-byte big-endian length followed
+ * by the record's bytes. Only the owner can read the file, because the records include the LAN key.
  */
 public final class RecordBundleFile {
-    /**
-     * The maximum file size in bytes, which exceeds the size of the records of any enrollment.
-     */
+    /** The maximum file size in bytes, which exceeds the size of the records of any enrollment. */
     private static final int LENGTH_MAX = 64 << 20;
 
     private RecordBundleFile() {}
 
-    /**
-     * Replaces the file atomically with the given records.
-     */
+    /** Replaces the file atomically with the given records. */
     public static void write(Path file, Collection<SignedRecord> records) throws IOException {
         AtomicFile.writeSecret(file, content(records).toArray());
     }
 
-    /**
-     * Encodes records in the bundle format.
-     */
+    /** Encodes records in the bundle format. */
     public static Bytes content(Collection<SignedRecord> records) {
         int size = records.stream().mapToInt(record -> 4 + record.bytes().size()).sum();
         var content = ByteBuffer.allocate(size);
@@ -44,16 +39,16 @@ public final class RecordBundleFile {
         return Bytes.of(content.array());
     }
 
-    /**
-     * Reads a file that {@link #write} wrote. Signatures are not verified.
-     */
+    /** Reads a file that {@link #write} wrote. Signatures are not verified. */
     public static List<SignedRecord> read(Path file) throws IOException {
         return records(
-                file.toString(), Bytes.of(SecretFile.read(SecretFile.reclaim(file), LENGTH_MAX)));
+                file.toString(),
+                Bytes.of(SecretFile.read(SecretFile.makePrivate(file), LENGTH_MAX)));
     }
 
     /**
      * Decodes the format of {@link #content}. Signatures are not verified.
+     *
      * @param source the name of the input, for error messages
      */
     public static List<SignedRecord> records(String source, Bytes content) throws IOException {
@@ -62,7 +57,8 @@ public final class RecordBundleFile {
         while (bytes.hasRemaining()) {
             int length = bytes.remaining() < 4 ? -1 : bytes.getInt();
             if (length < 0 || length > bytes.remaining()) {
-                throw new IOException(source + " is truncated in the middle of a record; enroll the node again");
+                throw new IOException(
+                        source + " is truncated in the middle of a record; enroll the node again");
             }
             byte[] record = new byte[length];
             bytes.get(record);

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
+import io.selvedge.disk.DirectoryDisk;
 import io.selvedge.disk.Disk;
-import io.selvedge.disk.FolderDisk;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.index.RecordBodies;
 import io.selvedge.replication.record.SignedRecord;
@@ -24,95 +24,108 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The on-disk store for a node's records. It consists of a snapshot and an append-only log, which are compacted into a new snapshot when most of their content is obsolete. Each record has an HMAC with a node-local key, so signatures need not be verified again at startup. Only the locations of the records are in memory.
- * <p>Appended records survive any crash. A torn write is truncated when the store is opened. Corrupt records are skipped, and gossip fetches them again. A call that throws an {@link IOException} has no effect, and the store remains usable.
+ * The on-disk store for a node's records. It consists of a snapshot and an append-only log, which
+ * are compacted into a new snapshot when most of their content is obsolete. Each record has an HMAC
+ * with a node-local key, so signatures need not be verified again at startup. Only the locations of
+ * the records are in memory.
+ *
+ * <p>Appended records survive any crash. A torn write is truncated when the store is opened.
+ * Corrupt records are skipped, and gossip fetches them again. A call that throws an {@link
+ * IOException} has no effect, and the store remains usable.
+ *
  * <p>Calls block on the disk. Not thread-safe. The directory is locked against other processes.
  */
 public final class RecordFile implements RecordBodies, AutoCloseable {
-    /**
-     * The total file size in bytes below which the store is never compacted.
-     */
-    private static final long FLOOR = 256 * 1024;
+    /** The total file size in bytes below which the store is never compacted. */
+    private static final long COMPACTION_THRESHOLD = 256 * 1024;
 
-    private static final int PEEKS_MAX = 5;
+    private static final int MAX_PEEK_ATTEMPTS = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordFile.class);
 
     private final Disk disk;
-    private final StoreFiles files;
+    private final StoreWriter files;
     private final RecordIndex index;
-    private final Found found;
-    private final long floor;
-    private long rewriteAbove;
+    private final RecoveryReport report;
+    private final long threshold;
+    private long compactAbove;
 
     /**
-     * The records that were read when the store was opened, or null once they have been loaded or are out of date.
+     * The records that were read when the store was opened, or null once they have been loaded or
+     * are out of date.
      */
-    private @Nullable List<SignedRecord> opened;
+    private @Nullable List<SignedRecord> initialRecords;
 
     /**
      * The damage that was found when the store was opened.
-     * @param tornBytes the number of bytes of a torn write that were truncated after the last valid record
+     *
+     * @param tornBytes the number of bytes of a torn write that were truncated after the last valid
+     *     record
      * @param damaged whether there was other corruption, so that records may be missing
-     * @param unproven whether all signatures had to be verified because the HMAC key was lost
-     * @param keptAside the names of the backup copies of the corrupt files
+     * @param signaturesVerified whether all signatures had to be verified because the HMAC key was
+     *     lost
+     * @param backups the names of the backup copies of the corrupt files
      */
-    public record Found(
-            long tornBytes, boolean damaged, boolean unproven, SortedSet<String> keptAside) {
-        public Found {
-            keptAside = new TreeSet<>(keptAside);
+    public record RecoveryReport(
+            long tornBytes,
+            boolean damaged,
+            boolean signaturesVerified,
+            SortedSet<String> backups) {
+        public RecoveryReport {
+            backups = new TreeSet<>(backups);
         }
     }
 
-    /**
-     * The stored records, together with the damage that was found when the store was opened.
-     */
-    public record Loaded(List<SignedRecord> records, Found found) {
+    /** The stored records, together with the damage that was found when the store was opened. */
+    public record Loaded(List<SignedRecord> records, RecoveryReport report) {
         public Loaded {
             records = List.copyOf(records);
         }
     }
 
     private RecordFile(
-            Disk disk, StoreFiles files, StoreRecovery reading, Found found, long floor) {
+            Disk disk,
+            StoreWriter files,
+            StoreRecovery recovery,
+            RecoveryReport report,
+            long threshold) {
         this.disk = disk;
         this.files = files;
-        this.index = reading.index();
-        this.opened = reading.records();
-        this.found = found;
-        this.floor = floor;
-        this.rewriteAbove = floor;
+        this.index = recovery.index();
+        this.initialRecords = recovery.records();
+        this.report = report;
+        this.threshold = threshold;
+        this.compactAbove = threshold;
     }
 
-    /**
-     * Opens the store in a directory, which is created if it does not exist.
-     */
+    /** Opens the store in a directory, which is created if it does not exist. */
     public static RecordFile open(
-            Path folder, RandomGenerator random, Predicate<SignedRecord> verifier)
+            Path directory, RandomGenerator random, Predicate<SignedRecord> verifier)
             throws IOException {
-        return open(FolderDisk.at(folder), random, verifier);
+        return open(DirectoryDisk.at(directory), random, verifier);
     }
 
     /**
      * Opens the store on a disk, which stays locked until {@link #close}.
+     *
      * @param random used to generate the HMAC key, at the first start or if the key was lost
      * @param verifier verifies the signatures of records that have no valid HMAC
      */
     public static RecordFile open(
             Disk disk, RandomGenerator random, Predicate<SignedRecord> verifier)
             throws IOException {
-        return open(disk, random, verifier, FLOOR);
+        return open(disk, random, verifier, COMPACTION_THRESHOLD);
     }
 
     static RecordFile open(
-            Disk disk, RandomGenerator random, Predicate<SignedRecord> verifier, long floor)
+            Disk disk, RandomGenerator random, Predicate<SignedRecord> verifier, long threshold)
             throws IOException {
         disk.lock();
         try {
             var known = StoreKey.read(disk);
-            var reading = StoreRecovery.of(disk, known, verifier);
-            var key = known == null ? StoreKey.mint(disk, random) : known;
-            return new StoreRepair(disk, key, reading).open(floor);
+            var recovery = StoreRecovery.of(disk, known, verifier);
+            var key = known == null ? StoreKey.generate(disk, random) : known;
+            return new StoreRepair(disk, key, recovery).open(threshold);
         } catch (IOException | RuntimeException notOpened) {
             disk.close();
             throw notOpened;
@@ -121,41 +134,48 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
 
     /**
      * Reads the records in a directory without modifying it. Can be used while the node is running.
+     *
      * @throws IOException if reading fails, or if the node compacts the store during every attempt
      */
-    public static List<SignedRecord> peek(Path folder, Predicate<SignedRecord> verifier)
+    public static List<SignedRecord> peek(Path directory, Predicate<SignedRecord> verifier)
             throws IOException {
-        if (!Files.isDirectory(folder)) {
-            throw new IOException(folder + " is not a record store: specify a node's data-dir");
+        if (!Files.isDirectory(directory)) {
+            throw new IOException(directory + " is not a record store: specify a node's data-dir");
         }
-        var disk = FolderDisk.at(folder);
-        for (int attempt = 0; attempt < PEEKS_MAX; attempt++) {
-            var reading = StoreRecovery.of(disk, StoreKey.read(disk), verifier);
-            if (StoreRecovery.generation(disk) == reading.generation()) {
-                return reading.records();
+        var disk = DirectoryDisk.at(directory);
+        for (int attempt = 0; attempt < MAX_PEEK_ATTEMPTS; attempt++) {
+            var recovery = StoreRecovery.of(disk, StoreKey.read(disk), verifier);
+            if (StoreRecovery.generation(disk) == recovery.generation()) {
+                return recovery.records();
             }
         }
-        throw new IOException(folder + " kept changing while it was being read: try again");
+        throw new IOException(directory + " kept changing while it was being read: try again");
     }
 
     static RecordFile of(
-            Disk disk, StoreFiles files, StoreRecovery reading, Found found, long floor) {
-        return new RecordFile(disk, files, reading, found, floor);
+            Disk disk,
+            StoreWriter files,
+            StoreRecovery recovery,
+            RecoveryReport report,
+            long threshold) {
+        return new RecordFile(disk, files, recovery, report, threshold);
     }
 
     /**
-     * Returns all records in the order in which they were stored. Each record was authenticated by its HMAC or its signature. If this is the first call after opening, the files are not read again.
+     * Returns all records in the order in which they were stored. Each record was authenticated by
+     * its HMAC or its signature. If this is the first call after opening, the files are not read
+     * again.
      */
     public Loaded load() {
-        var known = opened;
-        opened = null;
-        return new Loaded(known == null ? readAll() : known, found);
+        var known = initialRecords;
+        initialRecords = null;
+        return new Loaded(known == null ? readAll() : known, report);
     }
 
     private List<SignedRecord> readAll() {
         var records = new ArrayList<SignedRecord>();
-        for (var held : List.copyOf(index.held())) {
-            var record = read(held.hash());
+        for (var stored : List.copyOf(index.entries())) {
+            var record = read(stored.hash());
             if (record != null) {
                 records.add(record);
             }
@@ -164,7 +184,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * Reads a record by its hash, as specified by {@link RecordBodies}. A record that has become corrupt is removed from the index, so that it can be appended again.
+     * Reads a record by its hash, as specified by {@link RecordBodies}. A record that has become
+     * corrupt is removed from the index, so that it can be appended again.
+     *
      * @throws UncheckedIOException if the disk cannot be read
      */
     @Override
@@ -172,15 +194,17 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         try {
             var body = body(hash);
             return body == null ? null : SignedRecord.parse(body);
-        } catch (IOException noAnswer) {
-            throw new UncheckedIOException(noAnswer);
-        } catch (MalformedRecord neverSealed) {
-            throw new IllegalStateException("a stored record has a valid HMAC but cannot be parsed", neverSealed);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        } catch (MalformedRecord malformed) {
+            throw new IllegalStateException(
+                    "a stored record has a valid HMAC but cannot be parsed", malformed);
         }
     }
 
     /**
-     * Appends records and returns once they are durable. Records that are already stored or superseded are skipped.
+     * Appends records and returns once they are durable. Records that are already stored or
+     * superseded are skipped.
      */
     public void append(Collection<SignedRecord> records) throws IOException {
         var fresh =
@@ -192,32 +216,34 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
                                 })
                         .distinct()
                         .toList();
-        var places =
-                say(
+        var locations =
+                appendFrames(
                         fresh.stream()
-                                .map(record -> new Frame(Frame.Kind.RECORD, record.bytes()))
+                                .map(record ->
+                                        new StoreFrame(StoreFrame.Kind.RECORD, record.bytes()))
                                 .toList());
-        for (int i = 0; i < places.size(); i++) {
-            index.merge(fresh.get(i), places.get(i));
+        for (int i = 0; i < locations.size(); i++) {
+            index.merge(fresh.get(i), locations.get(i));
         }
-        shrink();
+        compactIfNeeded();
     }
 
-    /**
-     * Deletes the given records, like {@link #forget}.
-     */
+    /** Deletes the given records, like {@link #delete}. */
     public void drop(Collection<SignedRecord> records) throws IOException {
-        forget(records.stream().map(SignedRecord::hash).toList());
+        delete(records.stream().map(SignedRecord::hash).toList());
     }
 
     /**
-     * Deletes the records with the given hashes and returns once the deletion is durable. Unknown hashes are ignored.
+     * Deletes the records with the given hashes and returns once the deletion is durable. Unknown
+     * hashes are ignored.
      */
-    public void forget(Collection<Bytes> hashes) throws IOException {
-        var held = hashes.stream().filter(hash -> index.place(hash) != null).distinct().toList();
-        say(held.stream().map(hash -> new Frame(Frame.Kind.DROP, hash)).toList());
-        held.forEach(index::remove);
-        shrink();
+    public void delete(Collection<Bytes> hashes) throws IOException {
+        var stored =
+                hashes.stream().filter(hash -> index.location(hash) != null).distinct().toList();
+        appendFrames(
+                stored.stream().map(hash -> new StoreFrame(StoreFrame.Kind.DROP, hash)).toList());
+        stored.forEach(index::remove);
+        compactIfNeeded();
     }
 
     @Override
@@ -225,28 +251,29 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         disk.close();
     }
 
-    private List<FramePlace> say(List<Frame> frames) throws IOException {
-        opened = null;
+    private List<FrameLocation> appendFrames(List<StoreFrame> frames) throws IOException {
+        initialRecords = null;
         if (frames.isEmpty()) {
             return List.of();
         }
-        if (!files.clear()) {
+        if (!files.prepareAppend()) {
             rewrite();
         }
         return files.append(frames);
     }
 
     /**
-     * Compacts the store if most of it is obsolete. If compaction fails, the files stay valid and keep growing.
+     * Compacts the store if most of it is obsolete. If compaction fails, the files stay valid and
+     * keep growing.
      */
-    private void shrink() {
-        if (files.size() <= Math.max(rewriteAbove, 2 * index.bytes())) {
+    private void compactIfNeeded() {
+        if (files.size() <= Math.max(compactAbove, 2 * index.bytes())) {
             return;
         }
         try {
             rewrite();
         } catch (IOException notWritten) {
-            rewriteAbove = 2 * files.size();
+            compactAbove = 2 * files.size();
             LOG.atWarn()
                     .setCause(notWritten)
                     .log("failed to compact the record store; its log will keep growing");
@@ -254,23 +281,23 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     private void rewrite() throws IOException {
-        var held = List.copyOf(index.held());
-        index.move(files.rewrite(held, record -> body(record.hash())));
-        rewriteAbove = floor;
+        var stored = List.copyOf(index.entries());
+        index.relocate(files.rewrite(stored, record -> body(record.hash())));
+        compactAbove = threshold;
     }
 
     private @Nullable Bytes body(Bytes hash) throws IOException {
-        var place = index.place(hash);
-        if (place == null) {
+        var location = index.location(hash);
+        if (location == null) {
             return null;
         }
-        var body = files.read(place);
+        var body = files.read(location);
         if (body == null) {
-            opened = null;
+            initialRecords = null;
             index.remove(hash);
             LOG.atWarn()
-                    .addKeyValue("file", place.file().name())
-                    .addKeyValue("at", place.at())
+                    .addKeyValue("file", location.file().name())
+                    .addKeyValue("at", location.offset())
                     .log("a stored record is corrupt and must be fetched again through gossip");
         }
         return body;

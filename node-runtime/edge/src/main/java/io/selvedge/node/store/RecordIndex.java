@@ -4,7 +4,7 @@ package io.selvedge.node.store;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Version;
-import io.selvedge.replication.index.RecordSet.Merged;
+import io.selvedge.replication.index.RecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 import java.util.Collections;
@@ -17,107 +17,108 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory index of the stored records and their locations on disk. It applies the same merge rules as a {@link io.selvedge.replication.index.RecordSet}, but does not contain the record bodies.
+ * An in-memory index of the stored records and their locations on disk. It applies the same merge
+ * rules as a {@link io.selvedge.replication.index.RecordSet}, but does not contain the record
+ * bodies.
  */
 final class RecordIndex {
-    private final LinkedHashMap<Bytes, Held> byHash = new LinkedHashMap<>();
-    private final HashMap<Bytes, List<Held>> bySlot = new HashMap<>();
+    private final LinkedHashMap<Bytes, Entry> byHash = new LinkedHashMap<>();
+    private final HashMap<Bytes, List<Entry>> bySlot = new HashMap<>();
     private long bytes;
 
     /**
      * The index entry of a stored record: the fields needed for merging, and the record's location.
      */
-    record Held(Bytes hash, Bytes slot, Version version, FramePlace place) {}
+    record Entry(Bytes hash, Bytes slot, Version version, FrameLocation location) {}
 
     /**
-     * Returns the result that merging a record would have, like {@link io.selvedge.replication.index.RecordSet#judge}.
+     * Returns the result that merging a record would have, like {@link
+     * io.selvedge.replication.index.RecordSet#judge}.
      */
-    Merged judge(SignedRecord record) {
-        var rivals = bySlot.getOrDefault(record.slotHash(), List.of());
-        if (rivals.isEmpty()) {
-            return Merged.ACCEPTED;
+    MergeResult judge(SignedRecord record) {
+        var existing = bySlot.getOrDefault(record.slotHash(), List.of());
+        if (existing.isEmpty()) {
+            return MergeResult.ACCEPTED;
         }
-        int newer = record.version().compareTo(rivals.getFirst().version());
+        int newer = record.version().compareTo(existing.getFirst().version());
         if (newer != 0) {
-            return newer > 0 ? Merged.ACCEPTED : Merged.SUPERSEDED;
+            return newer > 0 ? MergeResult.ACCEPTED : MergeResult.SUPERSEDED;
         }
         if (byHash.containsKey(record.hash())) {
-            return Merged.ALREADY_KNOWN;
+            return MergeResult.ALREADY_KNOWN;
         }
-        boolean outweighed =
-                rivals.size() > 1 && record.hash().compareTo(rivals.getLast().hash()) < 0;
-        return outweighed ? Merged.SUPERSEDED : Merged.EQUIVOCATION;
+        boolean superseded =
+                existing.size() > 1 && record.hash().compareTo(existing.getLast().hash()) < 0;
+        return superseded ? MergeResult.SUPERSEDED : MergeResult.EQUIVOCATION;
     }
 
     /**
-     * Adds a record unless it is already known or superseded, and removes the entries that it supersedes.
+     * Adds a record unless it is already known or superseded, and removes the entries that it
+     * supersedes.
      */
-    void merge(SignedRecord record, FramePlace place) {
-        var held = new Held(record.hash(), record.slotHash(), record.version(), place);
-        var rivals = bySlot.getOrDefault(held.slot(), List.of());
+    void merge(SignedRecord record, FrameLocation location) {
+        var entry = new Entry(record.hash(), record.slotHash(), record.version(), location);
+        var existing = bySlot.getOrDefault(entry.slot(), List.of());
         switch (judge(record)) {
-            case ACCEPTED -> put(held.slot(), rivals, List.of(held));
-            case EQUIVOCATION -> put(held.slot(), rivals, twoHighest(rivals, held));
+            case ACCEPTED -> put(entry.slot(), existing, List.of(entry));
+            case EQUIVOCATION -> put(entry.slot(), existing, twoHighest(existing, entry));
             case ALREADY_KNOWN, SUPERSEDED -> {}
         }
     }
 
     void remove(Bytes hash) {
-        var held = byHash.get(hash);
-        if (held != null) {
-            var rivals = bySlot.getOrDefault(held.slot(), List.of());
+        var entry = byHash.get(hash);
+        if (entry != null) {
+            var existing = bySlot.getOrDefault(entry.slot(), List.of());
             put(
-                    held.slot(),
-                    rivals,
-                    rivals.stream().filter(rival -> !rival.hash().equals(hash)).toList());
+                    entry.slot(),
+                    existing,
+                    existing.stream().filter(other -> !other.hash().equals(hash)).toList());
         }
     }
 
-    @Nullable FramePlace place(Bytes hash) {
-        var held = byHash.get(hash);
-        return held == null ? null : held.place();
+    @Nullable FrameLocation location(Bytes hash) {
+        var entry = byHash.get(hash);
+        return entry == null ? null : entry.location();
     }
 
-    /**
-     * Returns all index entries in the order in which they were added.
-     */
-    Collection<Held> held() {
+    /** Returns all index entries in the order in which they were added. */
+    Collection<Entry> entries() {
         return Collections.unmodifiableCollection(byHash.values());
     }
 
-    /**
-     * Returns the total size of the frames of all indexed records, in bytes.
-     */
+    /** Returns the total size of the frames of all indexed records, in bytes. */
     long bytes() {
         return bytes;
     }
 
     /**
-     * Updates the locations of all records after a compaction, and removes the records that have no new location.
+     * Updates the locations of all records after a compaction, and removes the records that have no
+     * new location.
      */
-    void move(Map<Bytes, FramePlace> places) {
+    void relocate(Map<Bytes, FrameLocation> locations) {
         var moved = List.copyOf(byHash.values());
         byHash.clear();
         bySlot.clear();
         bytes = 0;
-        for (var held : moved) {
-            var place = places.get(held.hash());
-            if (place != null) {
-                var here = new Held(held.hash(), held.slot(), held.version(), place);
-                var rivals = bySlot.getOrDefault(held.slot(), List.of());
-                put(held.slot(), rivals, twoHighest(rivals, here));
+        for (var entry : moved) {
+            var location = locations.get(entry.hash());
+            if (location != null) {
+                var here = new Entry(entry.hash(), entry.slot(), entry.version(), location);
+                var existing = bySlot.getOrDefault(entry.slot(), List.of());
+                put(entry.slot(), existing, twoHighest(existing, here));
             }
         }
     }
 
-    private void put(Bytes slot, List<Held> before, List<Held> after) {
-        for (var held : before) {
-            byHash.remove(held.hash());
-            bytes -= held.place().size();
+    private void put(Bytes slot, List<Entry> before, List<Entry> after) {
+        for (var entry : before) {
+            byHash.remove(entry.hash());
+            bytes -= entry.location().size();
         }
-        for (var held : after) {
-            byHash.put(held.hash(), held);
-            bytes += held.place().size();
+        for (var entry : after) {
+            byHash.put(entry.hash(), entry);
+            bytes += entry.location().size();
         }
         if (after.isEmpty()) {
             bySlot.remove(slot);
@@ -126,9 +127,9 @@ final class RecordIndex {
         }
     }
 
-    private static List<Held> twoHighest(List<Held> rivals, Held held) {
-        return Stream.concat(rivals.stream(), Stream.of(held))
-                .sorted(Comparator.comparing(Held::hash).reversed())
+    private static List<Entry> twoHighest(List<Entry> existing, Entry entry) {
+        return Stream.concat(existing.stream(), Stream.of(entry))
+                .sorted(Comparator.comparing(Entry::hash).reversed())
                 .limit(2)
                 .toList();
     }

@@ -4,20 +4,19 @@ package io.selvedge.node.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.selvedge.disk.DirectoryDisk;
 import io.selvedge.disk.Disk;
-import io.selvedge.disk.FolderDisk;
 import io.selvedge.model.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * Persists the highest version that is reserved for the node's own records, so that no version is reused after a restart. Calls block on the disk. Not thread-safe.
+ * Persists the highest version that is reserved for the node's own records, so that no version is
+ * reused after a restart. Calls block on the disk. Not thread-safe.
  */
 public final class SequenceFile {
-    /**
-     * The initial version, which is used if the file does not exist yet.
-     */
+    /** The initial version, which is used if the file does not exist yet. */
     public static final Version FIRST = new Version(1, 0);
 
     private final Disk disk;
@@ -38,11 +37,15 @@ public final class SequenceFile {
     }
 
     /**
-     * Opens a sequence file by its path, like {@link #open(Disk, String)}. The directory need not exist.
+     * Opens a sequence file by its path, like {@link #open(Disk, String)}. The directory need not
+     * exist.
      */
     public static SequenceFile open(Path file) throws IOException {
-        var folder = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the sequence file must have a parent directory");
-        return open(FolderDisk.at(folder), String.valueOf(file.getFileName()));
+        var directory =
+                Objects.requireNonNull(
+                        file.toAbsolutePath().getParent(),
+                        "the sequence file must have a parent directory");
+        return open(DirectoryDisk.at(directory), String.valueOf(file.getFileName()));
     }
 
     /**
@@ -70,7 +73,10 @@ public final class SequenceFile {
                     Long.parseLong(text.substring(dot + 1)));
         } catch (IllegalArgumentException broken) {
             throw new IOException(
-                    ("%s does not contain a valid version; write a version to it" + " that is higher than any this node's key has used, in a format" + " such as 1.0").formatted(name),
+                    ("%s does not contain a valid version; write a version to it"
+                                    + " that is higher than any this node's key has used, in a format"
+                                    + " such as 1.0")
+                            .formatted(name),
                     broken);
         }
     }

@@ -6,7 +6,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Identifies one of the two files of the record store. A snapshot is written once and never modified, and the log of the same generation contains the later changes. Only the highest generation is current.
+ * Identifies one of the two files of the record store. A snapshot is written once and never
+ * modified, and the log of the same generation contains the later changes. Only the highest
+ * generation is current.
  */
 record StoreFile(Part part, long generation) {
     private static final Pattern NAME = Pattern.compile("(snapshot|log)\\.([1-9][0-9]{0,17})");
@@ -15,11 +17,11 @@ record StoreFile(Part part, long generation) {
         SNAPSHOT("snapshot", 1),
         LOG("log", 2);
 
-        private final String word;
+        private final String prefix;
         private final int number;
 
-        Part(String word, int number) {
-            this.word = word;
+        Part(String prefix, int number) {
+            this.prefix = prefix;
             this.number = number;
         }
 
@@ -29,7 +31,7 @@ record StoreFile(Part part, long generation) {
     }
 
     String name() {
-        return part.word + "." + generation;
+        return part.prefix + "." + generation;
     }
 
     static Optional<StoreFile> parse(String name) {
@@ -37,7 +39,7 @@ record StoreFile(Part part, long generation) {
         if (!matcher.matches()) {
             return Optional.empty();
         }
-        var part = matcher.group(1).equals(Part.LOG.word) ? Part.LOG : Part.SNAPSHOT;
+        var part = matcher.group(1).equals(Part.LOG.prefix) ? Part.LOG : Part.SNAPSHOT;
         return Optional.of(new StoreFile(part, Long.parseLong(matcher.group(2))));
     }
 }

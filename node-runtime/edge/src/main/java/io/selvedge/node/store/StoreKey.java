@@ -16,13 +16,15 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node-local HMAC key that authenticates stored records, so that their signatures need not be verified again. The algorithm is HMAC-SHA-256, truncated to {@value #SEAL_SIZE} bytes. The key is stored in a file with a checksum. Not thread-safe.
+ * The node-local HMAC key that authenticates stored records, so that their signatures need not be
+ * verified again. The algorithm is HMAC-SHA-256, truncated to {@value #HMAC_SIZE} bytes. The key is
+ * stored in a file with a checksum. Not thread-safe.
  */
 final class StoreKey {
     static final String NAME = "store.key";
-    static final int SEAL_SIZE = 16;
+    static final int HMAC_SIZE = 16;
 
-    private static final int SIZE = 32;
+    private static final int KEY_SIZE = 32;
 
     private final Mac mac;
 
@@ -30,14 +32,12 @@ final class StoreKey {
         try {
             mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(key, "HmacSHA256"));
-        } catch (GeneralSecurityException everyJavaHasIt) {
-            throw new AssertionError(everyJavaHasIt);
+        } catch (GeneralSecurityException impossible) {
+            throw new AssertionError(impossible);
         }
     }
 
-    /**
-     * Reads the key from disk, or returns null if the key file is missing or corrupt.
-     */
+    /** Reads the key from disk, or returns null if the key file is missing or corrupt. */
     static @Nullable StoreKey read(Disk disk) throws IOException {
         byte[] file;
         try {
@@ -45,15 +45,13 @@ final class StoreKey {
         } catch (NoSuchFileException none) {
             return null;
         }
-        byte[] key = Arrays.copyOf(file, SIZE);
+        byte[] key = Arrays.copyOf(file, KEY_SIZE);
         return Arrays.equals(file, file(key)) ? new StoreKey(key) : null;
     }
 
-    /**
-     * Generates a new key and writes it to disk.
-     */
-    static StoreKey mint(Disk disk, RandomGenerator random) throws IOException {
-        byte[] key = new byte[SIZE];
+    /** Generates a new key and writes it to disk. */
+    static StoreKey generate(Disk disk, RandomGenerator random) throws IOException {
+        byte[] key = new byte[KEY_SIZE];
         random.nextBytes(key);
         disk.replace(NAME, out -> out.write(file(key)));
         return new StoreKey(key);
@@ -62,29 +60,30 @@ final class StoreKey {
     /**
      * Computes the HMAC over a frame's location and its bytes, which start at index {@code from}.
      */
-    byte[] seal(FramePlace place, byte[] bytes, int from) {
+    byte[] hmac(FrameLocation location, byte[] bytes, int from) {
         mac.update(
                 ByteBuffer.allocate(17)
-                        .put((byte) place.file().part().number())
-                        .putLong(place.file().generation())
-                        .putLong(place.at())
+                        .put((byte) location.file().part().number())
+                        .putLong(location.file().generation())
+                        .putLong(location.offset())
                         .flip());
-        mac.update(bytes, from, place.size() - SEAL_SIZE);
-        return Arrays.copyOf(mac.doFinal(), SEAL_SIZE);
+        mac.update(bytes, from, location.size() - HMAC_SIZE);
+        return Arrays.copyOf(mac.doFinal(), HMAC_SIZE);
     }
 
     /**
-     * Returns whether the frame whose bytes start at index {@code from} has a valid HMAC for the given location.
+     * Returns whether the frame whose bytes start at index {@code from} has a valid HMAC for the
+     * given location.
      */
-    boolean proves(FramePlace place, byte[] bytes, int from) {
-        int end = from + place.size();
-        byte[] found = Arrays.copyOfRange(bytes, end - SEAL_SIZE, end);
-        return MessageDigest.isEqual(found, seal(place, bytes, from));
+    boolean verify(FrameLocation location, byte[] bytes, int from) {
+        int end = from + location.size();
+        byte[] found = Arrays.copyOfRange(bytes, end - HMAC_SIZE, end);
+        return MessageDigest.isEqual(found, hmac(location, bytes, from));
     }
 
     private static byte[] file(byte[] key) {
         var crc = new CRC32C();
         crc.update(key);
-        return ByteBuffer.allocate(SIZE + 4).put(key).putInt((int) crc.getValue()).array();
+        return ByteBuffer.allocate(KEY_SIZE + 4).put(key).putInt((int) crc.getValue()).array();
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node.store;
 
 import io.selvedge.disk.Disk;
 import io.selvedge.model.Bytes;
-import io.selvedge.node.store.Scan.Found;
+import io.selvedge.node.store.FrameScan.LocatedFrame;
 import io.selvedge.node.store.StoreFile.Part;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
@@ -21,7 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the files of a record store when it is opened, without modifying them. Frames are authenticated by their HMAC. If the key is missing or no frame has a valid HMAC, records are authenticated by their signatures instead.
+ * Reads the files of a record store when it is opened, without modifying them. Frames are
+ * authenticated by their HMAC. If the key is missing or no frame has a valid HMAC, records are
+ * authenticated by their signatures instead.
  */
 final class StoreRecovery {
     private final Disk disk;
@@ -32,11 +34,11 @@ final class StoreRecovery {
     private final Map<Bytes, SignedRecord> bodies = new HashMap<>();
     private final TreeSet<String> damaged = new TreeSet<>();
     private final TreeSet<String> outdated = new TreeSet<>();
-    private boolean unproven;
+    private boolean signaturesVerified;
     private boolean migrated;
     private long snapshotEnd;
     private long logEnd;
-    private long torn;
+    private long tornBytes;
 
     private StoreRecovery(
             Disk disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier, long generation) {
@@ -49,13 +51,13 @@ final class StoreRecovery {
     static StoreRecovery of(Disk disk, @Nullable StoreKey key, Predicate<SignedRecord> verifier)
             throws IOException {
         long generation = generation(disk);
-        var reading = new StoreRecovery(disk, key, verifier, generation);
+        var recovery = new StoreRecovery(disk, key, verifier, generation);
         if (generation > 0) {
-            reading.readFiles();
+            recovery.readFiles();
         }
-        reading.readOldLog();
-        reading.findOutdated();
-        return reading;
+        recovery.readLegacyLog();
+        recovery.findOutdated();
+        return recovery;
     }
 
     /**
@@ -69,9 +71,7 @@ final class StoreRecovery {
                 .orElse(0);
     }
 
-    /**
-     * Returns the generation that was read.
-     */
+    /** Returns the generation that was read. */
     long generation() {
         return generation;
     }
@@ -80,46 +80,40 @@ final class StoreRecovery {
         return index;
     }
 
-    /**
-     * Returns the bytes of a recovered record, or null if there is no record with that hash.
-     */
+    /** Returns the bytes of a recovered record, or null if there is no record with that hash. */
     @Nullable Bytes body(Bytes hash) {
         var record = bodies.get(hash);
         return record == null ? null : record.bytes();
     }
 
-    /**
-     * Returns all recovered records in the order in which they were stored.
-     */
+    /** Returns all recovered records in the order in which they were stored. */
     List<SignedRecord> records() {
-        return index.held().stream()
-                .flatMap(held -> Stream.ofNullable(bodies.get(held.hash())))
+        return index.entries().stream()
+                .flatMap(entry -> Stream.ofNullable(bodies.get(entry.hash())))
                 .toList();
     }
 
     /**
-     * Returns the names of the files that are corrupt. A torn tail of the log is not treated as corruption.
+     * Returns the names of the files that are corrupt. A torn tail of the log is not treated as
+     * corruption.
      */
     Set<String> damaged() {
         return damaged;
     }
 
-    /**
-     * Returns the names of the files of earlier generations.
-     */
+    /** Returns the names of the files of earlier generations. */
     Set<String> outdated() {
         return outdated;
     }
 
-    /**
-     * Returns whether signatures were verified because the HMACs could not be.
-     */
-    boolean isUnproven() {
-        return unproven;
+    /** Returns whether signatures were verified because the HMACs could not be. */
+    boolean usedSignatures() {
+        return signaturesVerified;
     }
 
     /**
-     * Returns whether a legacy log was read, whose records are not yet in the files of the current generation.
+     * Returns whether a legacy log was read, whose records are not yet in the files of the current
+     * generation.
      */
     boolean isMigrated() {
         return migrated;
@@ -133,11 +127,9 @@ final class StoreRecovery {
         return logEnd;
     }
 
-    /**
-     * Returns the number of bytes after the last valid frame of the log.
-     */
-    long torn() {
-        return torn;
+    /** Returns the number of bytes after the last valid frame of the log. */
+    long tornBytes() {
+        return tornBytes;
     }
 
     private void readFiles() throws IOException {
@@ -145,24 +137,24 @@ final class StoreRecovery {
         var logFile = new StoreFile(Part.LOG, generation);
         byte[] snapshotBytes = content(snapshotFile);
         byte[] logBytes = content(logFile);
-        var snapshot = Scan.of(snapshotFile, snapshotBytes, this::isSealed);
-        var log = Scan.of(logFile, logBytes, this::isSealed);
-        if (snapshot.good().isEmpty() && log.good().isEmpty()) {
-            unproven = true;
-            snapshot = Scan.of(snapshotFile, snapshotBytes, this::isSigned);
-            log = Scan.of(logFile, logBytes, this::isSigned);
+        var snapshot = FrameScan.of(snapshotFile, snapshotBytes, this::hasValidHmac);
+        var log = FrameScan.of(logFile, logBytes, this::hasValidHmac);
+        if (snapshot.valid().isEmpty() && log.valid().isEmpty()) {
+            signaturesVerified = true;
+            snapshot = FrameScan.of(snapshotFile, snapshotBytes, this::isSigned);
+            log = FrameScan.of(logFile, logBytes, this::isSigned);
         }
         merge(snapshot);
         merge(log);
-        if (!isWhole(snapshot, snapshotBytes.length)) {
+        if (!isComplete(snapshot, snapshotBytes.length)) {
             damaged.add(snapshotFile.name());
         }
-        if (log.broken() > 0) {
+        if (log.corruptBytes() > 0) {
             damaged.add(logFile.name());
         }
         snapshotEnd = snapshot.end();
         logEnd = log.end();
-        torn = (long) logBytes.length - log.end();
+        tornBytes = (long) logBytes.length - log.end();
     }
 
     private byte[] content(StoreFile file) throws IOException {
@@ -173,76 +165,81 @@ final class StoreRecovery {
         }
     }
 
-    private boolean isSealed(Found found, byte[] content) {
-        return key != null && key.proves(found.place(), content, (int) found.place().at());
+    private boolean hasValidHmac(LocatedFrame located, byte[] content) {
+        return key != null
+                && key.verify(located.location(), content, (int) located.location().offset());
     }
 
-    private boolean isSigned(Found found, byte[] content) {
-        return switch (found.frame().kind()) {
+    private boolean isSigned(LocatedFrame located, byte[] content) {
+        return switch (located.frame().kind()) {
             case RECORD -> {
                 try {
-                    yield verifier.test(SignedRecord.parse(found.frame().body()));
-                } catch (MalformedRecord neverSigned) {
+                    yield verifier.test(SignedRecord.parse(located.frame().body()));
+                } catch (MalformedRecord malformed) {
                     yield false;
                 }
             }
-            case DROP -> found.frame().body().size() == 32;
-            case END -> found.frame().body().size() == Long.BYTES;
+            case DROP -> located.frame().body().size() == 32;
+            case END -> located.frame().body().size() == Long.BYTES;
         };
     }
 
-    private void merge(Scan scan) throws IOException {
-        for (var found : scan.good()) {
-            switch (found.frame().kind()) {
-                case RECORD -> merge(parse(found), found.place());
-                case DROP -> drop(found.frame().body());
+    private void merge(FrameScan scan) throws IOException {
+        for (var located : scan.valid()) {
+            switch (located.frame().kind()) {
+                case RECORD -> merge(parse(located), located.location());
+                case DROP -> drop(located.frame().body());
                 case END -> {}
             }
         }
     }
 
-    private void merge(SignedRecord record, FramePlace place) {
-        index.merge(record, place);
+    private void merge(SignedRecord record, FrameLocation location) {
+        index.merge(record, location);
         bodies.put(record.hash(), record);
     }
 
     /**
-     * Applies a deletion, unless the HMACs could not be verified. Deletions have no signature, so only the HMAC can authenticate them.
+     * Applies a deletion, unless the HMACs could not be verified. Deletions have no signature, so
+     * only the HMAC can authenticate them.
      */
     private void drop(Bytes hash) {
-        if (!unproven) {
+        if (!signaturesVerified) {
             index.remove(hash);
         }
     }
 
-    private static SignedRecord parse(Found found) throws IOException {
+    private static SignedRecord parse(LocatedFrame located) throws IOException {
         try {
-            return SignedRecord.parse(found.frame().body());
+            return SignedRecord.parse(located.frame().body());
         } catch (MalformedRecord notOfThisVersion) {
             throw new IOException(
-                    ("%s contains a record that this version cannot read; run the" + " version that wrote it, or move the file out of the directory").formatted(found.place().file().name()),
+                    ("%s contains a record that this version cannot read; run the"
+                                    + " version that wrote it, or move the file out of the directory")
+                            .formatted(located.location().file().name()),
                     notOfThisVersion);
         }
     }
 
-    private static boolean isWhole(Scan snapshot, int length) {
-        if (snapshot.good().isEmpty() || snapshot.end() < length || snapshot.broken() > 0) {
+    private static boolean isComplete(FrameScan snapshot, int length) {
+        if (snapshot.valid().isEmpty() || snapshot.end() < length || snapshot.corruptBytes() > 0) {
             return false;
         }
-        var last = snapshot.good().getLast().frame();
-        return last.kind() == Frame.Kind.END
-                && ByteBuffer.wrap(last.body().toArray()).getLong() == snapshot.good().size() - 1;
+        var last = snapshot.valid().getLast().frame();
+        return last.kind() == StoreFrame.Kind.END
+                && ByteBuffer.wrap(last.body().toArray()).getLong() == snapshot.valid().size() - 1;
     }
 
-    private void readOldLog() throws IOException {
-        if (!disk.list().contains(OldLog.NAME)) {
+    private void readLegacyLog() throws IOException {
+        if (!disk.list().contains(LegacyRecordLog.NAME)) {
             return;
         }
         migrated = true;
-        for (var record : OldLog.records(disk.read(OldLog.NAME))) {
+        for (var record : LegacyRecordLog.records(disk.read(LegacyRecordLog.NAME))) {
             if (verifier.test(record)) {
-                var nowhere = new FramePlace(new StoreFile(Part.LOG, 0), 0, record.bytes().size());
-                merge(record, nowhere);
+                var placeholder =
+                        new FrameLocation(new StoreFile(Part.LOG, 0), 0, record.bytes().size());
+                merge(record, placeholder);
             }
         }
     }

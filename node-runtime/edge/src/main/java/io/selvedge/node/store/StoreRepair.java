@@ -11,89 +11,99 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a recovered record store usable for writing. Corrupt files are backed up and then rewritten.
+ * Makes a recovered record store usable for writing. Corrupt files are backed up and then
+ * rewritten.
  */
 final class StoreRepair {
-    private static final String ASIDE = ".broken";
+    private static final String BACKUP_SUFFIX = ".broken";
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
 
     private final Disk disk;
-    private final StoreRecovery reading;
-    private final StoreFiles files;
+    private final StoreRecovery recovery;
+    private final StoreWriter files;
 
-    StoreRepair(Disk disk, StoreKey key, StoreRecovery reading) {
+    StoreRepair(Disk disk, StoreKey key, StoreRecovery recovery) {
         this.disk = disk;
-        this.reading = reading;
+        this.recovery = recovery;
         this.files =
-                new StoreFiles(
-                        disk, key, reading.generation(), reading.snapshotEnd(), reading.logEnd());
+                new StoreWriter(
+                        disk,
+                        key,
+                        recovery.generation(),
+                        recovery.snapshotEnd(),
+                        recovery.logEnd());
     }
 
     RecordFile open(long floor) throws IOException {
-        reading.outdated().forEach(this::remove);
-        var aside = new TreeSet<String>();
-        if (!reading.damaged().isEmpty()) {
-            keepAside(aside);
+        recovery.outdated().forEach(this::remove);
+        var backups = new TreeSet<String>();
+        if (!recovery.damaged().isEmpty()) {
+            backUp(backups);
         }
-        boolean unreadableAsItIs =
-                reading.generation() == 0 || reading.isUnproven() || reading.isMigrated();
-        if (unreadableAsItIs) {
+        boolean needsRewrite =
+                recovery.generation() == 0 || recovery.usedSignatures() || recovery.isMigrated();
+        if (needsRewrite) {
             rewrite();
-            remove(OldLog.NAME);
+            remove(LegacyRecordLog.NAME);
         } else {
-            patch();
+            repairInPlace();
         }
         var found =
-                new RecordFile.Found(
-                        reading.torn(), !reading.damaged().isEmpty(), reading.isUnproven(), aside);
-        return RecordFile.of(disk, files, reading, found, floor);
+                new RecordFile.RecoveryReport(
+                        recovery.tornBytes(),
+                        !recovery.damaged().isEmpty(),
+                        recovery.usedSignatures(),
+                        backups);
+        return RecordFile.of(disk, files, recovery, found, floor);
     }
 
     /**
-     * Truncates a torn log and tries to rewrite corrupt files. A failed rewrite, for example on a full disk, is tolerated because the valid frames remain readable.
+     * Truncates a torn log and tries to rewrite corrupt files. A failed rewrite, for example on a
+     * full disk, is tolerated because the valid frames remain readable.
      */
-    private void patch() {
-        if (reading.torn() > 0) {
-            files.isRagged();
+    private void repairInPlace() {
+        if (recovery.tornBytes() > 0) {
+            files.markTornTail();
         }
-        if (!reading.damaged().isEmpty()) {
+        if (!recovery.damaged().isEmpty()) {
             try {
                 rewrite();
-            } catch (IOException notNow) {
+            } catch (IOException failed) {
                 LOG.atWarn()
-                        .setCause(notNow)
+                        .setCause(failed)
                         .log("failed to rewrite the corrupt record files; using them as they are");
             }
         }
-        files.clear();
+        files.prepareAppend();
     }
 
     private void rewrite() throws IOException {
-        var index = reading.index();
-        var held = List.copyOf(index.held());
-        index.move(files.rewrite(held, record -> reading.body(record.hash())));
+        var index = recovery.index();
+        var entries = List.copyOf(index.entries());
+        index.relocate(files.rewrite(entries, record -> recovery.body(record.hash())));
     }
 
     /**
-     * Backs up the corrupt files. The backups of earlier repairs are deleted, so that a failing disk does not fill up with copies.
+     * Backs up the corrupt files. The backups of earlier repairs are deleted, so that a failing
+     * disk does not fill up with copies.
      */
-    private void keepAside(Set<String> aside) throws IOException {
+    private void backUp(Set<String> backups) throws IOException {
         for (var name : disk.list()) {
-            if (name.endsWith(ASIDE)) {
+            if (name.endsWith(BACKUP_SUFFIX)) {
                 remove(name);
             }
         }
-        for (var name : reading.damaged()) {
+        for (var name : recovery.damaged()) {
             if (disk.list().contains(name)) {
                 try {
                     byte[] content = disk.read(name);
-                    disk.replace(name + ASIDE, out -> out.write(content));
-                    aside.add(name + ASIDE);
-                } catch (IOException notNow) {
+                    disk.replace(name + BACKUP_SUFFIX, out -> out.write(content));
+                    backups.add(name + BACKUP_SUFFIX);
+                } catch (IOException failed) {
                     LOG.atWarn()
                             .addKeyValue("file", name)
-                            .setCause(notNow)
+                            .setCause(failed)
                             .log("failed to back up a corrupt record file");
                 }
             }
@@ -101,15 +111,16 @@ final class StoreRepair {
     }
 
     /**
-     * Deletes a file. A failure is only logged, because a leftover file is harmless and the next start retries.
+     * Deletes a file. A failure is only logged, because a leftover file is harmless and the next
+     * start retries.
      */
     private void remove(String name) {
         try {
             disk.delete(name);
-        } catch (IOException notNow) {
+        } catch (IOException failed) {
             LOG.atWarn()
                     .addKeyValue("file", name)
-                    .setCause(notNow)
+                    .setCause(failed)
                     .log("failed to delete an obsolete record file");
         }
     }

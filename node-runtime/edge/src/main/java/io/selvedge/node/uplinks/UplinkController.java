@@ -16,10 +16,10 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.status.UplinkState.Use;
 import io.selvedge.paths.Health;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.select.UplinkSelector;
-import io.selvedge.paths.select.UplinkSelector.Offer;
-import io.selvedge.paths.select.UplinkSelector.Watching;
+import io.selvedge.paths.select.UplinkSelector.Candidate;
+import io.selvedge.paths.select.UplinkSelector.ProbePolicy;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Nat64;
 import io.selvedge.plan.PeerPlan;
@@ -42,46 +42,53 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Discovers, meters and probes the host's uplinks, and uses {@link UplinkSelector} to choose the uplink for tunnels. If no uplinks are configured, the best default route of each IP family is treated as an uplink. Thread-safe.
+ * Discovers, meters and probes the host's uplinks, and uses {@link UplinkSelector} to choose the
+ * uplink for tunnels. If no uplinks are configured, the best default route of each IP family is
+ * treated as an uplink. Thread-safe.
  */
 public final class UplinkController implements AutoCloseable {
-    private static final String PART = "uplinks";
+    private static final String FAULT_KEY = "uplinks";
 
     /**
-     * The maximum number of IKE endpoints probed per uplink. Connectors come first, and public peers are added in case the connectors are down.
+     * The maximum number of IKE endpoints probed per uplink. Connectors come first, and public
+     * peers are added in case the connectors are down.
      */
-    private static final int DOORS = 3;
+    private static final int MAX_PROBE_TARGETS = 3;
 
     /**
-     * The number of rounds that tunnels get to move off an uplink with an exhausted data budget without losing packets.
+     * The number of rounds that tunnels get to move off an uplink with an exhausted data budget
+     * without losing packets.
      */
-    private static final int GRACE = 3;
+    private static final int GRACE_ROUNDS = 3;
 
     private final UplinkSettings settings;
     private final UnderlayAddresses host;
-    private final AddressScanSchedule looks;
-    private final StatusRegistry board;
+    private final AddressScanSchedule scanSchedule;
+    private final StatusRegistry statusRegistry;
     private final Path choiceFile;
     private final Map<String, UplinkMeter> meters = new HashMap<>();
-    private final Map<Uplink, IkeProber> knockers = new HashMap<>();
-    private final Map<Uplink, Integer> spentRounds = new HashMap<>();
-    private final Nat64Search search = new Nat64Search();
-    private @Nullable UplinkSelector watch;
+    private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
+    private final Map<Uplink, Integer> exhaustedRounds = new HashMap<>();
+    private final Nat64Discovery nat64Discovery = new Nat64Discovery();
+    private @Nullable UplinkSelector selector;
     private List<Uplink> present = List.of();
-    private HostNetwork near = HostNetwork.UNKNOWN;
-    private String noted = "";
+    private HostNetwork localNetwork = HostNetwork.UNKNOWN;
+    private String savedChoice = "";
 
     /**
      * Creates a controller for the uplinks in the node's settings.
-     * @param changes a counter that increases whenever the host's interfaces, addresses or routes may have changed
+     *
+     * @param changes a counter that increases whenever the host's interfaces, addresses or routes
+     *     may have changed
      */
-    public UplinkController(NodeSettings node, LongSupplier changes, StatusRegistry board) {
+    public UplinkController(
+            NodeSettings node, LongSupplier changes, StatusRegistry statusRegistry) {
         this.settings = node.uplinks();
-        this.host = UnderlayAddresses.besides(node);
-        this.looks = new AddressScanSchedule(changes);
-        this.board = board;
+        this.host = UnderlayAddresses.of(node);
+        this.scanSchedule = new AddressScanSchedule(changes);
+        this.statusRegistry = statusRegistry;
         this.choiceFile = node.dataDir().resolve("uplink");
-        for (var each : settings.named()) {
+        for (var each : settings.configured()) {
             if (each.budget() != null) {
                 meters.put(
                         each.device(),
@@ -91,71 +98,75 @@ public final class UplinkController implements AutoCloseable {
     }
 
     /**
-     * Runs one round of uplink selection and returns the current choice. Must be called once per second, and once before the first plan is computed.
+     * Runs one round of uplink selection and returns the current choice. Must be called once per
+     * second, and once before the first plan is computed.
      */
     public synchronized UplinkChoice next() {
-        look();
-        var usable = present.stream().filter(each -> !isSpent(each.device())).toList();
-        var offers = usable.size() < 2 ? List.<Offer>of() : offers(usable);
-        var choosing = watch();
-        var knocks =
-                choosing.next(
-                        offers.isEmpty()
+        refresh();
+        var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
+        var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
+        var current = selector();
+        var probes =
+                current.next(
+                        candidates.isEmpty()
                                 ? usable.stream()
-                                        .map(each -> new Offer(each, Watching.IN_DOUBT, List.of()))
+                                        .map(each ->
+                                                new Candidate(
+                                                        each, ProbePolicy.ON_FAILURE, List.of()))
                                         .toList()
-                                : offers,
-                        !offers.isEmpty() && isInDoubt());
-        knock(knocks);
-        var chosen = choosing.chosen();
-        var taken =
+                                : candidates,
+                        !candidates.isEmpty() && areConnectorsUnhealthy());
+        sendProbes(probes);
+        var chosen = current.chosen();
+        var selected =
                 Stream.concat(
                                 Stream.ofNullable(chosen),
                                 Stream.ofNullable(chosen).flatMap(this::siblings))
                         .toList();
-        boolean spent =
+        boolean exhausted =
                 usable.isEmpty()
-                        && settings.named().stream().anyMatch(each -> isSpent(each.device()));
-        var way =
+                        && settings.configured().stream()
+                                .anyMatch(each -> isExhausted(each.device()));
+        var choice =
                 new UplinkChoice(
-                        taken,
+                        selected,
                         isManaged() ? present : List.of(),
                         chosen == null ? null : nat64(chosen),
-                        spent,
-                        barred());
+                        exhausted,
+                        exhaustedAddresses());
         if (isManaged()) {
-            tell(chosen, spent);
+            publishStatus(chosen, exhausted);
         }
-        return way;
+        return choice;
     }
 
-    private List<IpAddress> barred() {
-        var spent = present.stream().filter(each -> isSpent(each.device())).toList();
-        spentRounds.keySet().retainAll(spent);
-        spent.forEach(each -> spentRounds.merge(each, 1, Integer::sum));
-        return spent.stream()
-                .filter(each -> spentRounds.getOrDefault(each, 0) > GRACE)
+    private List<IpAddress> exhaustedAddresses() {
+        var exhausted = present.stream().filter(each -> isExhausted(each.device())).toList();
+        exhaustedRounds.keySet().retainAll(exhausted);
+        exhausted.forEach(each -> exhaustedRounds.merge(each, 1, Integer::sum));
+        return exhausted.stream()
+                .filter(each -> exhaustedRounds.getOrDefault(each, 0) > GRACE_ROUNDS)
                 .map(Uplink::address)
                 .toList();
     }
 
     private boolean isManaged() {
-        return !settings.named().isEmpty();
+        return !settings.configured().isEmpty();
     }
 
-    private boolean isSpent(String device) {
+    private boolean isExhausted(String device) {
         var meter = meters.get(device);
-        return meter != null && meter.isSpent();
+        return meter != null && meter.isExhausted();
     }
 
-    private void look() {
+    private void refresh() {
         try {
-            if (looks.isDue()) {
+            if (scanSchedule.isDue()) {
                 var all = host.uplinks();
-                near = all.size() > 1 ? host.prefixes() : HostNetwork.UNKNOWN;
+                localNetwork = all.size() > 1 ? host.prefixes() : HostNetwork.UNKNOWN;
                 present =
                         isManaged()
-                                ? settings.named().stream()
+                                ? settings.configured().stream()
                                         .flatMap(named ->
                                                 all.stream()
                                                         .filter(each ->
@@ -170,137 +181,143 @@ public final class UplinkController implements AutoCloseable {
                                         .toList();
             }
             for (var meter : meters.values()) {
-                meter.look(LocalDate.now(ZoneOffset.UTC));
+                meter.update(LocalDate.now(ZoneOffset.UTC));
             }
-            board.notes().clear("meters");
+            statusRegistry.warnings().clear("meters");
         } catch (IOException failed) {
-            looks.failed();
-            board.notes()
-                    .say("meters", "failed to read the uplinks or to save their data usage: " + failed);
+            scanSchedule.failed();
+            statusRegistry
+                    .warnings()
+                    .raise(
+                            "meters",
+                            "failed to read the uplinks or to save their data usage: " + failed);
         }
     }
 
     /**
-     * Returns the selector, and creates it on first use from the saved choice, so that a restarted node stays on the uplink that its tunnels use.
+     * Returns the selector, and creates it on first use from the saved choice, so that a restarted
+     * node stays on the uplink that its tunnels use.
      */
-    private UplinkSelector watch() {
-        if (watch == null) {
+    private UplinkSelector selector() {
+        if (selector == null) {
             try {
-                noted = isManaged() ? BoundedFile.text(choiceFile, 256) : "";
+                savedChoice = isManaged() ? BoundedFile.text(choiceFile, 256) : "";
             } catch (IOException none) {
-                noted = "";
+                savedChoice = "";
             }
-            watch =
+            selector =
                     new UplinkSelector(
                             present.stream()
-                                    .filter(each -> each.words().equals(noted))
+                                    .filter(each -> each.ipRouteArgs().equals(savedChoice))
                                     .findFirst()
                                     .orElse(null));
         }
-        return watch;
+        return selector;
     }
 
-    private Stream<Uplink> siblings(Uplink one) {
+    private Stream<Uplink> siblings(Uplink uplink) {
         return present.stream()
                 .filter(each ->
-                        each.address().isV6() != one.address().isV6()
-                                && (!isManaged() || each.device().equals(one.device())));
+                        each.address().isV6() != uplink.address().isV6()
+                                && (!isManaged() || each.device().equals(uplink.device())));
     }
 
     /**
-     * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no prefix is known.
+     * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no
+     * prefix is known.
      */
-    private @Nullable Nat64 nat64(Uplink one) {
-        if (!one.address().isV6() || siblings(one).findAny().isPresent()) {
+    private @Nullable Nat64 nat64(Uplink uplink) {
+        if (!uplink.address().isV6() || siblings(uplink).findAny().isPresent()) {
             return null;
         }
-        return settings.nat64() == null ? search.now() : settings.nat64();
+        return settings.nat64() == null ? nat64Discovery.current() : settings.nat64();
     }
 
-    /**
-     * Returns the uplinks that have an address family in which a connector can be reached.
-     */
-    private List<Offer> offers(List<Uplink> usable) {
+    /** Returns the uplinks that have an address family in which a connector can be reached. */
+    private List<Candidate> candidates(List<Uplink> usable) {
         var peers =
                 peers().filter(peer ->
                                 peer.via() == PeerPlan.Via.DIRECT
-                                        && peer.detours().punch() == null
-                                        && UplinkChoice.leaves(peer, near))
+                                        && peer.alternates().punch() == null
+                                        && UplinkChoice.usesDefaultRoute(peer, localNetwork))
                         .sorted(Comparator.comparing(PeerPlan::daemon))
                         .toList();
-        var offers = new ArrayList<Offer>();
+        var candidates = new ArrayList<Candidate>();
         for (var uplink : usable) {
             var nat64 = nat64(uplink);
-            if (doors(
+            if (endpoints(
                             peers.stream().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY),
                             uplink,
                             nat64)
                     .findAny()
                     .isPresent()) {
-                var watching =
+                var policy =
                         meters.containsKey(uplink.device())
-                                ? Watching.METERED
-                                : isManaged() ? Watching.ALWAYS : Watching.IN_DOUBT;
-                offers.add(
-                        new Offer(
+                                ? ProbePolicy.METERED
+                                : isManaged() ? ProbePolicy.ALWAYS : ProbePolicy.ON_FAILURE;
+                candidates.add(
+                        new Candidate(
                                 uplink,
-                                watching,
-                                doors(peers.stream(), uplink, nat64).limit(DOORS).toList()));
+                                policy,
+                                endpoints(peers.stream(), uplink, nat64)
+                                        .limit(MAX_PROBE_TARGETS)
+                                        .toList()));
             }
         }
-        return offers;
+        return candidates;
     }
 
-    private static Stream<IkeProbe> doors(
-            Stream<PeerPlan> peers, Uplink by, @Nullable Nat64 nat64) {
-        return peers.flatMap(peer -> Stream.ofNullable(peer.toMain()))
+    private static Stream<IkeEndpoint> endpoints(
+            Stream<PeerPlan> peers, Uplink uplink, @Nullable Nat64 nat64) {
+        return peers.flatMap(peer -> Stream.ofNullable(peer.toMainDaemon()))
                 .flatMap(connection ->
                         Stream.ofNullable(
-                                        UplinkChoice.reached(
-                                                connection.remoteAddresses(), by, nat64))
+                                        UplinkChoice.reachableAddress(
+                                                connection.remoteAddresses(), uplink, nat64))
                                 .map(address ->
-                                        new IkeProbe(address, connection.remotePorts().getLast())));
+                                        new IkeEndpoint(
+                                                address, connection.remotePorts().getLast())));
     }
 
     private Stream<PeerPlan> peers() {
-        return Optional.ofNullable(board.decided()).stream()
+        return Optional.ofNullable(statusRegistry.viewAndPlan()).stream()
                 .flatMap(decided -> decided.plan().peers().values().stream());
     }
 
-    /**
-     * Returns whether none of the tunnels to connectors is healthy.
-     */
-    private boolean isInDoubt() {
+    /** Returns whether none of the tunnels to connectors is healthy. */
+    private boolean areConnectorsUnhealthy() {
         return peers().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY)
-                .flatMap(peer -> Stream.ofNullable(board.tunnels().health().get(peer.name())))
-                .noneMatch(known -> known.health() == Health.CARRIES);
+                .flatMap(peer ->
+                        Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
+                .noneMatch(known -> known.health() == Health.HEALTHY);
     }
 
-    private void knock(Map<Uplink, List<IkeProbe>> knocks) {
+    private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {
         for (var gone :
-                knockers.keySet().stream().filter(each -> !present.contains(each)).toList()) {
-            Objects.requireNonNull(knockers.remove(gone)).close();
+                ikeProbers.keySet().stream().filter(each -> !present.contains(each)).toList()) {
+            Objects.requireNonNull(ikeProbers.remove(gone)).close();
         }
-        knocks.forEach((uplink, doors) ->
-                doors.forEach(door ->
-                        knockers.computeIfAbsent(
+        probes.forEach((uplink, endpoints) ->
+                endpoints.forEach(endpoint ->
+                        ikeProbers
+                                .computeIfAbsent(
                                         uplink,
                                         _ ->
                                                 new UdpIkeProber(
                                                         uplink.address(),
                                                         answering -> answered(uplink, answering)))
-                                .knock(door)));
+                                .probe(endpoint)));
     }
 
-    private synchronized void answered(Uplink by, IkeProbe door) {
-        watch().answered(by, door);
+    private synchronized void answered(Uplink uplink, IkeEndpoint endpoint) {
+        selector().answered(uplink, endpoint);
     }
 
-    private void tell(@Nullable Uplink chosen, boolean spent) {
+    private void publishStatus(@Nullable Uplink chosen, boolean exhausted) {
         var states = new ArrayList<UplinkState>();
-        for (var named : settings.named()) {
+        for (var named : settings.configured()) {
             var device = named.device();
-            boolean carries = chosen != null && chosen.device().equals(device);
+            boolean active = chosen != null && chosen.device().equals(device);
             IpAddress address =
                     Stream.concat(Stream.ofNullable(chosen), present.stream())
                             .filter(each -> each.device().equals(device))
@@ -308,13 +325,15 @@ public final class UplinkController implements AutoCloseable {
                             .findFirst()
                             .orElse(null);
             var waiting =
-                    states.stream().anyMatch(each -> each.use() == Use.CARRIES)
+                    states.stream().anyMatch(each -> each.use() == Use.ACTIVE)
                             ? Use.STANDBY
                             : Use.FAILING;
             var use =
-                    carries
-                            ? Use.CARRIES
-                            : isSpent(device) ? Use.SPENT : address == null ? Use.DOWN : waiting;
+                    active
+                            ? Use.ACTIVE
+                            : isExhausted(device)
+                                    ? Use.EXHAUSTED
+                                    : address == null ? Use.DOWN : waiting;
             var meter = meters.get(device);
             states.add(
                     new UplinkState(
@@ -324,46 +343,54 @@ public final class UplinkController implements AutoCloseable {
                             named.budget(),
                             meter == null ? null : meter.usage()));
         }
-        board.leave(states);
-        var amiss =
+        statusRegistry.publish(states);
+        var problems =
                 states.stream()
-                        .filter(each -> each.use() != Use.CARRIES && each.use() != Use.STANDBY)
+                        .filter(each -> each.use() != Use.ACTIVE && each.use() != Use.STANDBY)
                         .map(each -> each.device() + " is " + EnumNames.lower(each.use()))
                         .collect(Collectors.joining(", "));
         if (chosen == null) {
-            board.faults()
-                    .say(
-                            PART,
-                            amiss
-                                    + (spent
-                                            ? "; tunnels cannot leave the site until another" + " uplink is available, the data budget resets, or" + " the budget in selvedge.node.uplinks is increased"
-                                            : "; falling back to the host's own routes; check" + " selvedge.node.uplinks"));
+            statusRegistry
+                    .faults()
+                    .raise(
+                            FAULT_KEY,
+                            problems
+                                    + (exhausted
+                                            ? "; tunnels cannot leave the site until another"
+                                                    + " uplink is available, the data budget resets, or"
+                                                    + " the budget in selvedge.node.uplinks is increased"
+                                            : "; falling back to the host's own routes; check"
+                                                    + " selvedge.node.uplinks"));
         } else {
-            board.faults().clear(PART);
-            note(chosen);
+            statusRegistry.faults().clear(FAULT_KEY);
+            saveChoice(chosen);
         }
-        if (chosen == null || amiss.isEmpty()) {
-            board.notes().clear(PART);
+        if (chosen == null || problems.isEmpty()) {
+            statusRegistry.warnings().clear(FAULT_KEY);
         } else {
-            var doubt = isInDoubt() ? ", but no connector responds on that uplink" : "";
-            board.notes()
-                    .say(PART, "%s; tunnels use %s%s".formatted(amiss, chosen.device(), doubt));
+            var suffix =
+                    areConnectorsUnhealthy() ? ", but no connector responds on that uplink" : "";
+            statusRegistry
+                    .warnings()
+                    .raise(
+                            FAULT_KEY,
+                            "%s; tunnels use %s%s".formatted(problems, chosen.device(), suffix));
         }
     }
 
-    private void note(Uplink chosen) {
+    private void saveChoice(Uplink chosen) {
         try {
-            if (!chosen.words().equals(noted)) {
-                AtomicFile.write(choiceFile, chosen.words());
-                noted = chosen.words();
+            if (!chosen.ipRouteArgs().equals(savedChoice)) {
+                AtomicFile.write(choiceFile, chosen.ipRouteArgs());
+                savedChoice = chosen.ipRouteArgs();
             }
-        } catch (IOException full) {
+        } catch (IOException unwritable) {
             // Without the saved choice, a restarted node selects an uplink again.
         }
     }
 
     @Override
     public synchronized void close() {
-        knockers.values().forEach(IkeProber::close);
+        ikeProbers.values().forEach(IkeProber::close);
     }
 }

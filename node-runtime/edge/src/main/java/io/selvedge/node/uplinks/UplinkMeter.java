@@ -17,23 +17,26 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the data usage of a metered network interface, and persists the usage across restarts and reboots. Not thread-safe.
+ * Measures the data usage of a metered network interface, and persists the usage across restarts
+ * and reboots. Not thread-safe.
  */
 final class UplinkMeter {
     private static final Path COUNTERS = Path.of("/proc/net/dev");
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
     /**
-     * The index of the received-bytes field in a line of /proc/net/dev, counted after the interface name.
+     * The index of the received-bytes field in a line of /proc/net/dev, counted after the interface
+     * name.
      */
     private static final int RECEIVED = 0;
 
     private static final int SENT = 8;
 
     /**
-     * The approximate maximum number of writes to the usage file per month. A power failure loses at most the corresponding fraction of the budget.
+     * The approximate maximum number of writes to the usage file per month. A power failure loses
+     * at most the corresponding fraction of the budget.
      */
-    private static final int WRITES = 500;
+    private static final int MAX_WRITES = 500;
 
     private final String device;
     private final DataBudget budget;
@@ -41,21 +44,21 @@ final class UplinkMeter {
     private @Nullable Usage usage;
     private @Nullable Usage written;
 
-    UplinkMeter(String device, DataBudget budget, Path folder) {
+    UplinkMeter(String device, DataBudget budget, Path directory) {
         this.device = device;
         this.budget = budget;
-        this.file = folder.resolve("used-" + device);
+        this.file = directory.resolve("used-" + device);
         usage = written = read(file);
     }
 
     private static @Nullable Usage read(Path file) {
         try {
-            var word = BoundedFile.text(file, 256).strip().split(" ", -1);
-            return word.length == 4
+            var fields = BoundedFile.text(file, 256).strip().split(" ", -1);
+            return fields.length == 4
                     ? new Usage(
-                            LocalDate.parse(word[0]),
-                            Long.parseLong(word[1]),
-                            new Reading(word[2], Long.parseLong(word[3])))
+                            LocalDate.parse(fields[0]),
+                            Long.parseLong(fields[1]),
+                            new Reading(fields[2], Long.parseLong(fields[3])))
                     : null;
         } catch (IOException | DateTimeException | NumberFormatException none) {
             return null;
@@ -63,20 +66,22 @@ final class UplinkMeter {
     }
 
     /**
-     * Returns the usage in the current billing period, or null if the interface has never been present.
+     * Returns the usage in the current billing period, or null if the interface has never been
+     * present.
      */
     @Nullable Usage usage() {
         return usage;
     }
 
-    boolean isSpent() {
-        return usage != null && budget.isSpent(usage);
+    boolean isExhausted() {
+        return usage != null && budget.isExhausted(usage);
     }
 
     /**
-     * Reads the interface counters and updates the usage. The usage in memory is updated even if the file cannot be written.
+     * Reads the interface counters and updates the usage. The usage in memory is updated even if
+     * the file cannot be written.
      */
-    void look(LocalDate today) throws IOException {
+    void update(LocalDate today) throws IOException {
         var before = usage;
         var reading = reading();
         if (reading == null && before == null) {
@@ -91,17 +96,17 @@ final class UplinkMeter {
         var known = written;
         if (known == null
                 || !known.since().equals(now.since())
-                || !known.last().life().equals(now.last().life())
-                || budget.isSpent(known) != budget.isSpent(now)
-                || (!budget.isSpent(known)
-                        && now.bytes() - known.bytes() > budget.bytes() / WRITES)) {
+                || !known.last().counterId().equals(now.last().counterId())
+                || budget.isExhausted(known) != budget.isExhausted(now)
+                || (!budget.isExhausted(known)
+                        && now.bytes() - known.bytes() > budget.bytes() / MAX_WRITES)) {
             AtomicFile.write(
                     file,
                     "%s %d %s %d%n"
                             .formatted(
                                     now.since(),
                                     now.bytes(),
-                                    now.last().life(),
+                                    now.last().counterId(),
                                     now.last().bytes()));
             written = now;
         }

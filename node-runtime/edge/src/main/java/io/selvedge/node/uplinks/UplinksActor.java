@@ -12,40 +12,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link UplinkController} once per second, and notifies the node's core logic when the selected uplink changes.
+ * Runs the {@link UplinkController} once per second, and notifies the node's core logic when the
+ * selected uplink changes.
  */
 public final class UplinksActor {
-    private static final Duration ROUND = Duration.ofSeconds(1);
+    private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * The timer message that triggers the next round of uplink selection.
-     */
-    public record RoundOver() {}
+    /** The timer message that triggers the next round of uplink selection. */
+    public record Tick() {}
 
     private UplinksActor() {}
 
-    public static Behavior<RoundOver> create(UplinkController keeper, Consumer<NodeInput> core) {
+    public static Behavior<Tick> create(UplinkController controller, Consumer<NodeInput> core) {
         return Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new RoundOver(), ROUND);
-            return after(null, keeper, core);
+            timers.startTimerWithFixedDelay(new Tick(), ROUND_INTERVAL);
+            return running(null, controller, core);
         });
     }
 
-    private static Behavior<RoundOver> after(
-            @Nullable UplinkChoice told, UplinkController keeper, Consumer<NodeInput> core) {
-        return Behaviors.receive(RoundOver.class)
+    private static Behavior<Tick> running(
+            @Nullable UplinkChoice lastChoice,
+            UplinkController controller,
+            Consumer<NodeInput> core) {
+        return Behaviors.receive(Tick.class)
                 .onAnyMessage(_ -> {
-                    var way = keeper.next();
-                    if (way.equals(told)) {
+                    var choice = controller.next();
+                    if (choice.equals(lastChoice)) {
                         return Behaviors.same();
                     }
-                    core.accept(new NodeInput.Steered(way));
-                    return after(way, keeper, core);
+                    core.accept(new NodeInput.UplinkChanged(choice));
+                    return running(choice, controller, core);
                 })
                 .onSignal(
                         PostStop.class,
                         _ -> {
-                            keeper.close();
+                            controller.close();
                             return Behaviors.same();
                         })
                 .build();

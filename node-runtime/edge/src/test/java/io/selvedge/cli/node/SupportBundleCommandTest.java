@@ -7,9 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a support bundle omits secrets that appear in settings or logs.
- */
+/** Tests that a support bundle omits secrets that appear in settings or logs. */
 class SupportBundleCommandTest {
     @ParameterizedTest
     @ValueSource(
@@ -20,7 +18,7 @@ class SupportBundleCommandTest {
                 "Bearer eyJhbGc.SECRET.SECRET",
                 "-----BEGIN EC PRIVATE KEY-----\nSECRET\n-----END EC PRIVATE KEY-----"
             })
-    void itIsStruckOut(String text) {
+    void redactsSecretAndKeepsSurroundingText(String text) {
         assertThat(SupportBundleCommand.redacted("before " + text + " after"))
                 .doesNotContain("SECRET")
                 .startsWith("before ")

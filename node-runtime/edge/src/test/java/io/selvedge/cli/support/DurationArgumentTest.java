@@ -13,28 +13,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.TypeConversionException;
 
 class DurationArgumentTest {
-    private static final DurationArgument.Patience PATIENCE = new DurationArgument.Patience();
+    private static final DurationArgument.TimeoutConverter TIMEOUT_CONVERTER =
+            new DurationArgument.TimeoutConverter();
 
     @Test
-    void tellsHowLongSomethingLasts() {
+    void parsesDurationWithSeveralUnits() {
         assertThat(DurationArgument.parse("1d12h")).isEqualTo(Duration.ofHours(36));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"soon", "0m", "", "10", "-1h", "99999999999999999999d"})
-    void otherFormsAreRefusedWithExamples(String wrong) {
-        assertThatThrownBy(() -> DurationArgument.parse(wrong)).hasMessageContaining("write 30m");
+    void rejectsInvalidDurationWithExamples(String invalid) {
+        assertThatThrownBy(() -> DurationArgument.parse(invalid)).hasMessageContaining("write 30m");
     }
 
     @ParameterizedTest
     @CsvSource({"0, PT0S", "120, PT2M", "90s, PT1M30S", "2m, PT2M"})
-    void patienceIsAlsoOfSecondsAlone(String text, Duration patience) {
-        assertThat(PATIENCE.convert(text)).isEqualTo(patience);
+    void acceptsTimeoutAsPlainSeconds(String text, Duration expected) {
+        assertThat(TIMEOUT_CONVERTER.convert(text)).isEqualTo(expected);
     }
 
     @Test
-    void impatienceIsTold() {
-        assertThatThrownBy(() -> PATIENCE.convert("a while"))
+    void rejectsInvalidTimeout() {
+        assertThatThrownBy(() -> TIMEOUT_CONVERTER.convert("a while"))
                 .isInstanceOf(TypeConversionException.class)
                 .hasMessageContaining("'a while' is no length of time");
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class TableTest {
     @Test
-    void longCellsTakeSeveralLinesWhereATerminalIsNarrow() {
+    void wrapsLongCellsInNarrowTerminal() {
         var table =
                 new Table("LINK", "WHY", "RECORDS")
                         .row(
@@ -16,7 +16,7 @@ class TableTest {
                                 "direct for 3 s; both on one LAN",
                                 "Grant a@1.2,Endpoint b@3.4")
                         .row("ike", "active", "");
-        assertThat(table.within(40))
+        assertThat(table.format(40))
                 .isEqualTo(
                         """
                         LINK  WHY               RECORDS
@@ -24,7 +24,7 @@ class TableTest {
                               both on one LAN   Endpoint b@3.4
                         ike   active
                         """);
-        assertThat(table.within(10).lines()).contains("path  direct  Grant");
+        assertThat(table.format(10).lines()).contains("path  direct  Grant");
         assertThat(table.toString()).contains("  direct for 3 s; both on one LAN  Grant a@1.2,End");
     }
 }

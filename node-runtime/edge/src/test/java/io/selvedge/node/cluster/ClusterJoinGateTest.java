@@ -15,43 +15,43 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class ClusterJoinGateTest {
-    private static final Paths NONE = paths(0, false);
+    private static final Paths INCOMPLETE = paths(0, false);
 
-    private int looks;
+    private int polls;
 
     @Test
-    void onAQuietMachineNobodyWaits() {
-        await(() -> false, NONE);
-        assertThat(looks).isEqualTo(1);
+    void doesNotWaitOnIdleHost() {
+        await(() -> false, INCOMPLETE);
+        assertThat(polls).isEqualTo(1);
     }
 
     @Test
-    void onABusyOnePathsComeFirstAsLongAsTheyComeUp() {
-        await(() -> true, NONE, paths(1, false), paths(2, true), paths(2, true));
-        assertThat(looks).isEqualTo(4);
+    void waitsOnOverloadedHostUntilPathsAreStable() {
+        await(() -> true, INCOMPLETE, paths(1, false), paths(2, true), paths(2, true));
+        assertThat(polls).isEqualTo(4);
     }
 
     @Test
-    void aConnectorThatIsSlowToAnswerIsWaitedFor() {
-        await(() -> true, NONE, NONE, NONE, paths(1, true), paths(1, true));
+    void waitsForSlowConnector() {
+        await(() -> true, INCOMPLETE, INCOMPLETE, INCOMPLETE, paths(1, true), paths(1, true));
 
-        assertThat(looks).isEqualTo(5);
+        assertThat(polls).isEqualTo(5);
     }
 
     @Test
-    void nobodyWaitsForEver() {
-        new ClusterJoinGate(() -> true, () -> paths(++looks, false), Duration.ofNanos(1)).await();
-        assertThat(looks).isBetween(10, 20);
+    void stopsWaitingAfterTimeout() {
+        new ClusterJoinGate(() -> true, () -> paths(++polls, false), Duration.ofNanos(1)).await();
+        assertThat(polls).isBetween(10, 20);
     }
 
     @Test
-    void manyPathsAreWaitedForAsLongAsMoreComeAndThenLonger() {
-        new ClusterJoinGate(() -> true, () -> many(Math.min(++looks, 20)), Duration.ofNanos(1))
+    void waitsLongerWhileManyPathsComeUp() {
+        new ClusterJoinGate(() -> true, () -> manyPaths(Math.min(++polls, 20)), Duration.ofNanos(1))
                 .await();
-        assertThat(looks).isEqualTo(23);
+        assertThat(polls).isEqualTo(23);
     }
 
-    private static Paths many(int count) {
+    private static Paths manyPaths(int count) {
         var peers = new TreeMap<String, PeerPath>();
         for (int i = 0; i < count; i++) {
             peers.put("edge" + i, paths(0, true).peers().get("edge1"));
@@ -59,13 +59,13 @@ class ClusterJoinGateTest {
         return new Paths(peers, true);
     }
 
-    private void await(BooleanSupplier busy, Paths... seen) {
-        var coming = new ArrayDeque<>(List.of(seen));
+    private void await(BooleanSupplier busy, Paths... snapshots) {
+        var remaining = new ArrayDeque<>(List.of(snapshots));
         new ClusterJoinGate(
                         busy,
                         () -> {
-                            looks++;
-                            return coming.removeFirst();
+                            polls++;
+                            return remaining.removeFirst();
                         },
                         Duration.ofNanos(1))
                 .await();
@@ -76,11 +76,11 @@ class ClusterJoinGateTest {
                 new PeerPath(
                         "edge1",
                         PeerPath.State.UP,
-                        PeerPath.Way.LAN,
+                        PeerPath.PathType.LAN,
                         List.of(),
                         List.of(),
                         since,
-                        PeerPath.Course.PLAIN);
+                        PeerPath.Details.NONE);
         return new Paths(new TreeMap<>(Map.of("edge1", path)), complete);
     }
 }

@@ -17,21 +17,23 @@ import org.junit.jupiter.api.Test;
 class PeerRecoveryListenerTest {
     private static final Subject PEER = new Subject("beijing", "edge2");
 
-    private final List<Set<Subject>> told = new ArrayList<>();
-    private final PeerRecoveryListener peers = new PeerRecoveryListener(told::add);
+    private final List<Set<Subject>> notifications = new ArrayList<>();
+    private final PeerRecoveryListener listener = new PeerRecoveryListener(notifications::add);
 
     @Test
-    void whoWasDeadIsToldOfOnceWhenPacketsPass() {
-        probe(Health.UNKNOWN, Health.CARRIES, Health.DEAD, Health.UNKNOWN);
-        assertThat(told).isEmpty();
+    void notifiesOnceWhenDownPeerRecovers() {
+        probe(Health.UNKNOWN, Health.HEALTHY, Health.DOWN, Health.UNKNOWN);
+        assertThat(notifications).isEmpty();
 
-        probe(Health.DEGRADED, Health.CARRIES);
-        assertThat(told).containsExactly(Set.of(PEER));
+        probe(Health.DEGRADED, Health.HEALTHY);
+        assertThat(notifications).containsExactly(Set.of(PEER));
     }
 
-    private void probe(Health... found) {
-        for (var health : found) {
-            peers.accept(new NodeInput.Probed(Map.of(PEER, new FlapDamping.Probed(health, 0))));
+    private void probe(Health... results) {
+        for (var health : results) {
+            listener.accept(
+                    new NodeInput.PeersProbed(
+                            Map.of(PEER, new FlapDamping.ProbeResult(health, 0))));
         }
     }
 }

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 
 class ApplyTimesTest {
     @Test
-    void aHostileNodeCannotMakeTheSumLong() {
+    void limitsHistogramBucketsFromUntrustedNode() {
         var bounds =
                 IntStream.range(0, 3_000)
                         .mapToObj(each -> "{\"within\":%d,\"count\":1}".formatted(each))
                         .collect(Collectors.joining(","));
-        var told = UntrustedReply.parse("{\"toKernel\":[%s]}".formatted(bounds));
+        var reply = UntrustedReply.parse("{\"toKernel\":[%s]}".formatted(bounds));
 
-        assertThat(ApplyTimes.of(told, 0).toKernel().counts()).hasSize(64);
+        assertThat(ApplyTimes.of(reply, 0).toKernel().counts()).hasSize(64);
     }
 }

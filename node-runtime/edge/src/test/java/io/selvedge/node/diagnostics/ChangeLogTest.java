@@ -15,52 +15,56 @@ class ChangeLogTest {
     private final ChangeLog log = new ChangeLog(now::get);
 
     @Test
-    void whatFollowsFromAChangeIsItsOwn() {
+    void attributesViewUpdatesWithinWindowToChange() {
         var first = fabric.view();
-        log.believe(first);
+        log.updateView(first);
         log.heard("one", null);
         log.heard("one", "one");
         log.heard("two", "one");
-        fabric.regroup(1, 2);
-        log.believe(fabric.view());
+        fabric.setCommunityMembers(1, 2);
+        log.updateView(fabric.view());
         log.heard("two", "two");
-        now.addAndGet(ChangeLog.FOLLOWS.toNanos() - 1);
-        fabric.regroup(1);
-        var then = fabric.view();
-        log.believe(then);
+        now.addAndGet(ChangeLog.SETTLE_TIME.toNanos() - 1);
+        fabric.setCommunityMembers(1);
+        var lastViewOfChange = fabric.view();
+        log.updateView(lastViewOfChange);
         now.addAndGet(1);
-        fabric.regroup(2);
-        log.believe(fabric.view());
+        fabric.setCommunityMembers(2);
+        log.updateView(fabric.view());
 
         assertThat(log.changes()).extracting(ChangeLog.Change::id).containsExactly("one", "two");
         var two = log.changes().getLast();
         assertThat(two.at()).isEqualTo(1_000);
         assertThat(two.before()).isEqualTo(first);
-        assertThat(two.after()).as("later view updates are not part of the change").isEqualTo(then);
-        assertThat(log.changes().getFirst().before()).as("the first change may predate this process").isNull();
+        assertThat(two.after())
+                .as("later view updates are not part of the change")
+                .isEqualTo(lastViewOfChange);
+        assertThat(log.changes().getFirst().before())
+                .as("the first change may predate this process")
+                .isNull();
     }
 
     @Test
-    void aChangeIsFoundByHowItsNameBeginsAndTheLatestOfTheSame() {
-        log.believe(fabric.view());
+    void findsLatestChangeByIdPrefix() {
+        log.updateView(fabric.view());
         for (var id : new String[] {"a1", "b2", "a1"}) {
             log.heard(id, null);
         }
         assertThat(ChangeLog.find(log.changes(), "a")).isEqualTo(2);
         assertThat(ChangeLog.find(log.changes(), "b2")).isEqualTo(1);
         assertThat(ChangeLog.find(log.changes(), "c")).isNegative();
-        assertThat(ChangeLog.without(log.changes(), "c")).contains("'c'", "a1, b2, a1");
-        assertThat(ChangeLog.without(List.of(), "c"))
+        assertThat(ChangeLog.notFoundMessage(log.changes(), "c")).contains("'c'", "a1, b2, a1");
+        assertThat(ChangeLog.notFoundMessage(List.of(), "c"))
                 .contains("ask the cloud node that reads the manifests");
     }
 
     @Test
-    void theLastFewAreKept() {
-        log.believe(fabric.view());
-        for (int i = 0; i <= ChangeLog.KEPT; i++) {
+    void keepsOnlyMostRecentChanges() {
+        log.updateView(fabric.view());
+        for (int i = 0; i <= ChangeLog.MAX_CHANGES; i++) {
             log.heard("change" + i, null);
         }
-        assertThat(log.changes()).hasSize(ChangeLog.KEPT);
+        assertThat(log.changes()).hasSize(ChangeLog.MAX_CHANGES);
         assertThat(log.changes().getFirst().id()).isEqualTo("change1");
     }
 }

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.diagnostics.ChangeLog.Change;
-import io.selvedge.node.diagnostics.ConvergenceReport.Asked;
-import io.selvedge.node.status.ApplyHistory.Arrival;
+import io.selvedge.node.diagnostics.ConvergenceReport.NodeResponse;
+import io.selvedge.node.status.ApplyHistory.AppliedRevision;
 import io.selvedge.node.status.HistogramSnapshot;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the convergence report with two changes to one Community that affect all nodes. Change "one" happens at 100 s and change "two" at 200 s. The report is requested at 260 s.
+ * Tests the convergence report with two changes to one Community that affect all nodes. Change
+ * "one" happens at 100 s and change "two" at 200 s. The report is requested at 260 s.
  */
 class ConvergenceReportTest {
     private static final long SECOND = 1_000_000_000;
@@ -38,13 +39,13 @@ class ConvergenceReportTest {
                     new Change("old", 0, null, before),
                     new Change("one", 100 * SECOND, before, one),
                     new Change("two", 200 * SECOND, one, two));
-    private final List<Asked> nodes = new ArrayList<>();
+    private final List<NodeResponse> nodes = new ArrayList<>();
 
     @Test
-    void aChangeTookAsLongAsUntilEachNodeCarriedIt() throws IOException {
-        well(0, arrival(0, one, 101, 102L), arrival(0, two, 201, 203L));
-        well(1, arrival(1, before, 1, 2L), arrival(1, one, 104, 108L));
-        well(2, arrival(2, before, 1, 2L), arrival(2, two, 230, 240L));
+    void measuresTimeUntilEachNodeIsHealthyWithChange() throws IOException {
+        addHealthyNode(0, arrival(0, one, 101, 102L), arrival(0, two, 201, 203L));
+        addHealthyNode(1, arrival(1, before, 1, 2L), arrival(1, one, 104, 108L));
+        addHealthyNode(2, arrival(2, before, 1, 2L), arrival(2, two, 230, 240L));
         var body = report(1);
         assertThat(body.at("/change/at").textValue()).isEqualTo("2026-11-22T10:01:40Z");
         assertThat(body.at("/change/carrying").intValue()).isEqualTo(3);
@@ -58,12 +59,12 @@ class ConvergenceReportTest {
     }
 
     @Test
-    void whoIsBehindSaysWhatItWantsAndCarriesAndWhy() throws IOException {
-        well(0, arrival(0, two, 201, 203L));
-        ask(1, true, "healthy", null, arrival(1, two, 201, 202L));
-        ask(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
-        ask(3, false, "healthy", null, arrival(3, one, 101, 102L));
-        ask(4, false, "unknown", "node4 does not answer");
+    void listsDesiredAndAppliedChangeAndReasonForLaggingNodes() throws IOException {
+        addHealthyNode(0, arrival(0, two, 201, 203L));
+        addNode(1, true, "healthy", null, arrival(1, two, 201, 202L));
+        addNode(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
+        addNode(3, false, "healthy", null, arrival(3, one, 101, 102L));
+        addNode(4, false, "unknown", "node4 does not answer");
         var body = report();
         assertThat(body.at("/change/id").textValue()).isEqualTo("two");
         assertThat(body.at("/change/nodes").intValue()).isEqualTo(5);
@@ -79,22 +80,24 @@ class ConvergenceReportTest {
     }
 
     /**
-     * A node that has applied a change keeps that state, even if its tunnels fail or the desired state changes again.
+     * A node that has applied a change keeps that state, even if its tunnels fail or the desired
+     * state changes again.
      */
     @Test
-    void whatArrivedStaysArrived() throws IOException {
-        ask(1, false, "down", null, arrival(1, one, 101, 102L));
+    void appliedChangeStaysAppliedWhenTunnelsFail() throws IOException {
+        addNode(1, false, "down", null, arrival(1, one, 101, 102L));
         assertThat(report(1).at("/nodes/0/state").textValue()).isEqualTo("healthy");
         assertThat(report(2).at("/nodes/0/state").textValue()).isEqualTo("outdated");
     }
 
     /**
-     * The node had already applied this state before the state became desired again, so there is no latency to measure.
+     * The node had already applied this state before the state became desired again, so there is no
+     * latency to measure.
      */
     @Test
-    void whatIsWantedAgainIsNotTimedByWhenItFirstCame() throws IOException {
+    void reportsNoLatencyWhenEarlierStateIsDesiredAgain() throws IOException {
         var again = new Change("one", 250 * SECOND, two, one);
-        well(1, arrival(1, one, 101, 102L));
+        addHealthyNode(1, arrival(1, one, 101, 102L));
         var body =
                 json(
                         new ConvergenceReport(one, List.of(changes.get(2), again), nodes, now())
@@ -107,12 +110,15 @@ class ConvergenceReportTest {
      * Covers a node whose version reports no apply times, and a node that started after the change.
      */
     @Test
-    void whatNobodyTimedIsNoFigure() throws IOException {
-        well(0);
-        well(
+    void reportsNoLatencyWithoutMeasurement() throws IOException {
+        addHealthyNode(0);
+        addHealthyNode(
                 1,
-                new Arrival(
-                        GrantDigest.told(two, SmallFabric.subject(1)), false, 250 * SECOND, 251L));
+                new AppliedRevision(
+                        GrantDigest.expectedOn(two, SmallFabric.subject(1)),
+                        false,
+                        250 * SECOND,
+                        251L));
         var body = report(2);
         assertThat(body.at("/nodes").findValuesAsText("state"))
                 .containsExactly("healthy", "healthy");
@@ -122,13 +128,11 @@ class ConvergenceReportTest {
         assertThat(body.at("/sites/0/toKernel/p50Seconds").isNull()).isTrue();
     }
 
-    /**
-     * Edge nodes, and cloud nodes without manifests, know of no changes.
-     */
+    /** Edge nodes, and cloud nodes without manifests, know of no changes. */
     @Test
-    void withoutAChangeThatIsKnownWhatIsBelievedCounts() throws IOException {
-        well(1, arrival(1, two, 201, 202L));
-        ask(2, false, "healthy", null, arrival(2, one, 101, 102L));
+    void comparesWithCurrentViewWhenNoChangeIsKnown() throws IOException {
+        addHealthyNode(1, arrival(1, two, 201, 202L));
+        addNode(2, false, "healthy", null, arrival(2, one, 101, 102L));
         var body = json(new ConvergenceReport(two, List.of(), nodes, now()).ofAll());
         assertThat(body.get("change").isNull()).isTrue();
         assertThat(body.at("/sites/0/carrying").intValue()).isOne();
@@ -136,9 +140,9 @@ class ConvergenceReportTest {
     }
 
     @Test
-    void whatNodesCountedAddsUpBySite() throws IOException {
-        well(1);
-        well(2);
+    void aggregatesNodeHistogramsBySite() throws IOException {
+        addHealthyNode(1);
+        addHealthyNode(2);
         var body = report();
         assertThat(body.at("/sites/0/site").textValue()).isEqualTo("plant");
         assertThat(body.at("/sites/0/toKernel/changes").intValue()).isEqualTo(4);
@@ -147,40 +151,41 @@ class ConvergenceReportTest {
     }
 
     private View regrouped(int... edges) {
-        fabric.regroup(edges);
+        fabric.setCommunityMembers(edges);
         return fabric.view();
     }
 
-    private static Arrival arrival(int node, View told, long held, @Nullable Long carried) {
-        return new Arrival(
-                GrantDigest.told(told, SmallFabric.subject(node)),
+    private static AppliedRevision arrival(
+            int node, View view, long appliedAt, @Nullable Long healthyAt) {
+        return new AppliedRevision(
+                GrantDigest.expectedOn(view, SmallFabric.subject(node)),
                 true,
-                held * SECOND,
-                carried == null ? null : (Long) (carried * SECOND));
+                appliedAt * SECOND,
+                healthyAt == null ? null : (Long) (healthyAt * SECOND));
     }
 
-    private void well(int node, Arrival... arrivals) {
-        ask(node, true, "healthy", null, arrivals);
+    private void addHealthyNode(int node, AppliedRevision... arrivals) {
+        addNode(node, true, "healthy", null, arrivals);
     }
 
-    private void ask(
+    private void addNode(
             int node,
             boolean current,
             String health,
-            @Nullable String silent,
-            Arrival... arrivals) {
+            @Nullable String problem,
+            AppliedRevision... arrivals) {
         var name = "node" + node;
-        var wrong = health.equals("degraded") ? List.of("degraded here") : List.<String>of();
+        var faults = health.equals("degraded") ? List.of("degraded here") : List.<String>of();
         nodes.add(
-                new Asked(
+                new NodeResponse(
                         SmallFabric.subject(node),
                         node == 0 ? "cloud" : "plant",
                         new NodeCheckResult(
-                                name, current, health, 0, 0, null, List.of(), wrong, List.of(),
-                                silent),
+                                name, current, health, 0, 0, null, List.of(), faults, List.of(),
+                                problem),
                         new ApplyTimes(
-                                HistogramSnapshot.NOTHING.with(0.5).with(2.5),
-                                HistogramSnapshot.NOTHING,
+                                HistogramSnapshot.EMPTY.with(0.5).with(2.5),
+                                HistogramSnapshot.EMPTY,
                                 List.of(arrivals))));
     }
 
@@ -192,8 +197,8 @@ class ConvergenceReportTest {
         return json(new ConvergenceReport(two, changes, nodes, now()).of(change));
     }
 
-    private static ConvergenceReport.Moment now() {
-        return new ConvergenceReport.Moment(
+    private static ConvergenceReport.QueryTime now() {
+        return new ConvergenceReport.QueryTime(
                 START.plusSeconds(260), 260 * SECOND, Map.of("node4", START.plusSeconds(7)));
     }
 

@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests diagnostic queries between nodes, such as {@code explain} and {@code ping}. The nodes call each other directly, without a network.
+ * Tests diagnostic queries between nodes, such as {@code explain} and {@code ping}. The nodes call
+ * each other directly, without a network.
  */
 class DiagnosticsServiceTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -40,20 +41,20 @@ class DiagnosticsServiceTest {
 
     private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3);
     private final Map<IpAddress, BiFunction<IpAddress, String, String>> running = new HashMap<>();
-    private final Map<Integer, StatusRegistry> boards = new HashMap<>();
+    private final Map<Integer, StatusRegistry> statusRegistries = new HashMap<>();
     private final List<String> echoRequests = new CopyOnWriteArrayList<>();
     private List<Double> echoes = List.of(1.5, -1.0);
-    private final Set<String> silentPods = new TreeSet<>();
+    private final Set<String> unresponsivePods = new TreeSet<>();
     private final Set<IpAddress> frozen = ConcurrentHashMap.newKeySet();
-    private CompletableFuture<Boolean> echoEnds = CompletableFuture.completedFuture(true);
+    private CompletableFuture<Boolean> echoCompletion = CompletableFuture.completedFuture(true);
     private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final DiagnosticsService cloud = node(0);
     private final DiagnosticsService edge1 = node(1);
     private final DiagnosticsService edge2 = node(2);
 
     @Test
-    void bothEndsTell() throws IOException {
-        var response = answer(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
+    void explainsPathFromBothEnds() throws IOException {
+        var response = parse(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
         assertThat(response.at("/status").intValue()).isEqualTo(200);
         var body = response.get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
@@ -66,155 +67,163 @@ class DiagnosticsServiceTest {
                 .containsExactly("null 10.244.2.254 1", "null 10.244.2.9 1");
     }
 
-    /**
-     * The pod's node is healthy, so no other check would reveal the problem.
-     */
+    /** The pod's node is healthy, so no other check would reveal the problem. */
     @Test
-    void aPodThatAloneIsSilentIsNamed() throws IOException {
-        silentPods.add("10.244.2.9");
-        for (var ends : List.of(List.of("node1", "10.244.2.9"), List.of("10.244.2.9", "node1"))) {
+    void reportsUnresponsivePodOnHealthyNode() throws IOException {
+        unresponsivePods.add("10.244.2.9");
+        for (var endpoints :
+                List.of(List.of("node1", "10.244.2.9"), List.of("10.244.2.9", "node1"))) {
             var body =
-                    answer(cloud.answer(List.of("explain", ends.getFirst(), ends.getLast())))
+                    parse(
+                                    cloud.answer(
+                                            List.of(
+                                                    "explain",
+                                                    endpoints.getFirst(),
+                                                    endpoints.getLast())))
                             .get("body");
             assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
             assertThat(body.at("/broken/says").textValue())
                     .isEqualTo("10.244.2.9 answers none, and node2 does: it is that pod");
         }
-        assertThat(broken(cloud).isNull()).as("the path between the nodes is healthy").isTrue();
+        assertThat(brokenLink(cloud).isNull()).as("the path between the nodes is healthy").isTrue();
     }
 
     @Test
-    void theOneThatIsSilentIsSaid() throws IOException {
+    void reportsUnresponsiveNode() throws IOException {
         running.remove(fabric.address(2));
-        var body = answer(cloud.answer(List.of("explain", "node1", "node2"))).get("body");
+        var body = parse(cloud.answer(List.of("explain", "node1", "node2"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/ways/0/links")).isNotEmpty();
         assertThat(body.at("/ways/1/problem").textValue()).startsWith("node2 does not answer");
-        assertThat(body.at("/ways/1/links")).as("the checks that can be derived from the records").hasSize(2);
+        assertThat(body.at("/ways/1/links"))
+                .as("the checks that can be derived from the records")
+                .hasSize(2);
     }
 
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void r3_whoNeverAnswersHoldsNoGlanceUp() throws IOException {
+    void returnsPartialResultAtDeadlineWhenNodeHangs() throws IOException {
         frozen.add(fabric.address(1));
-        var checks = answer(cloud.answer(List.of("checks", "0"))).get("body");
+        var checks = parse(cloud.answer(List.of("checks", "0"))).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
         assertThat(checks.findValuesAsText("node")).containsExactly("node0");
         assertThat(checks.get("pending")).hasSize(3);
-        assertThat(answer(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
+        assertThat(parse(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
                 .hasToString("[\"node1\"]");
 
-        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.get("pending")).hasToString("[\"an echo\",\"node1\"]");
         assertThat(body.at("/ways/0/links").findValuesAsText("link"))
                 .containsExactly("grant", "community");
         assertThat(body.at("/ways/0/problem").textValue()).isEqualTo("node1 has yet to answer");
-        assertThat(answer(cloud.answer(List.of("checks", "10000"))).get("status"))
+        assertThat(parse(cloud.answer(List.of("checks", "10000"))).get("status"))
                 .hasToString("400");
     }
 
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void r3_anEchoOnItsWayIsNoYes() throws IOException {
-        hold(1);
-        var question = List.of("explain", "node1", "node2");
-        assertThat(
-                        answer(cloud.answer(question))
-                                .at("/body/ways/0/links")
-                                .findValuesAsText("state"))
+    void reportsPendingEchoAsUnknown() throws IOException {
+        markApplied(1);
+        var query = List.of("explain", "node1", "node2");
+        assertThat(parse(cloud.answer(query)).at("/body/ways/0/links").findValuesAsText("state"))
                 .endsWith("ok");
-        echoEnds = new CompletableFuture<>();
-        var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
-        echoEnds.complete(true);
+        echoCompletion = new CompletableFuture<>();
+        var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        echoCompletion.complete(true);
         assertThat(body.get("pending")).hasToString("[\"an echo\"]");
         assertThat(body.at("/ways/0/links").findValuesAsText("state")).endsWith("unknown");
     }
 
     @Test
-    void anEdgeAsksAboutItselfAlone() throws IOException {
-        var own = answer(edge1.answer(List.of("explain", "node1", "node2"))).get("body");
+    void edgeMayQueryOnlyItsOwnPaths() throws IOException {
+        var own = parse(edge1.answer(List.of("explain", "node1", "node2"))).get("body");
         assertThat(own.at("/ways/0/links")).isNotEmpty();
         assertThat(own.at("/ways/1/links")).isNotEmpty();
-        var others = answer(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
+        var others = parse(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
         assertThat(others.at("/ways/0/problem").textValue()).contains("cloud nodes alone");
-        assertThat(edge2.tell(fabric.address(1), "way " + SmallFabric.subject(3))).isEmpty();
-        assertThat(edge2.tell(fabric.address(0), "way " + SmallFabric.subject(3))).isNotEmpty();
-        assertThat(edge2.tell(IpAddress.parse("127.0.86.99"), "way " + SmallFabric.subject(3)))
+        assertThat(edge2.answerRemote(fabric.address(1), "way " + SmallFabric.subject(3)))
+                .isEmpty();
+        assertThat(edge2.answerRemote(fabric.address(0), "way " + SmallFabric.subject(3)))
+                .isNotEmpty();
+        assertThat(
+                        edge2.answerRemote(
+                                IpAddress.parse("127.0.86.99"), "way " + SmallFabric.subject(3)))
                 .isEmpty();
     }
 
     @Test
-    void aFirstBrokenLinkIsNamedWhoeverSeesIt() throws IOException {
+    void reportsFirstBrokenLinkFromEitherEnd() throws IOException {
         echoes = LOST;
-        tells(2, "path", "none \\u001b[31mfor\\u001b[0m 3 s", "see");
-        var broken = broken(cloud);
-        assertThat(broken.get("from").textValue()).isEqualTo("node2");
-        assertThat(broken.get("message").textValue())
+        reportBrokenLink(2, "path", "none \\u001b[31mfor\\u001b[0m 3 s", "see");
+        var brokenLink = brokenLink(cloud);
+        assertThat(brokenLink.get("from").textValue()).isEqualTo("node2");
+        assertThat(brokenLink.get("message").textValue())
                 .as("escape sequences from a remote node are removed")
                 .isEqualTo("none  [31mfor [0m 3 s");
     }
 
     @Test
-    void aRuleThatOneEndNamesGoesBeforeATunnelThatTheOtherMisses() throws IOException {
+    void prefersFirewallRuleOverMissingTunnelAsCause() throws IOException {
         echoes = LOST;
-        tells(1, "path", "none for 3 s", "see that node2 runs");
-        tells(2, "filter", "dropped by chain X", "");
-        assertThat(broken(cloud).get("message").textValue()).isEqualTo("dropped by chain X");
+        reportBrokenLink(1, "path", "none for 3 s", "see that node2 runs");
+        reportBrokenLink(2, "filter", "dropped by chain X", "");
+        assertThat(brokenLink(cloud).get("message").textValue()).isEqualTo("dropped by chain X");
     }
 
-    /**
-     * The cause may be a firewall rule on the host that is still being diagnosed.
-     */
+    /** The cause may be a firewall rule on the host that is still being diagnosed. */
     @Test
-    void whileOneEndLooksForTheReasonTheOthersGuessWaits() throws IOException {
+    void prefersPendingDiagnosisOverOtherEndsGuess() throws IOException {
         echoes = LOST;
-        tells(1, "path", "none for 3 s", "nothing answers at node2");
-        var sought = "the reason is being looked for: ask again in some seconds";
-        tells(2, "path", "none for 3 s", sought);
-        assertThat(broken(cloud).get("fix").textValue()).isEqualTo(sought);
+        reportBrokenLink(1, "path", "none for 3 s", "nothing answers at node2");
+        var pendingHint = "the reason is being looked for: ask again in some seconds";
+        reportBrokenLink(2, "path", "none for 3 s", pendingHint);
+        assertThat(brokenLink(cloud).get("fix").textValue()).isEqualTo(pendingHint);
     }
 
     @Test
-    void packetsThatWereJustSentKnowBetterThanProbesOfBefore() throws IOException {
-        tells(2, "probes", "not answered for 34 s", "wait");
-        assertThat(broken(cloud).isNull()).as("packets pass again").isTrue();
-        tells(2, "filter", "TCP is dropped by chain X", "");
-        assertThat(broken(cloud).isNull()).as("pings pass, but TCP does not").isFalse();
+    void prefersFreshEchoOverEarlierProbeResults() throws IOException {
+        reportBrokenLink(2, "probes", "not answered for 34 s", "wait");
+        assertThat(brokenLink(cloud).isNull()).as("packets pass again").isTrue();
+        reportBrokenLink(2, "filter", "TCP is dropped by chain X", "");
+        assertThat(brokenLink(cloud).isNull()).as("pings pass, but TCP does not").isFalse();
 
-        running.put(fabric.address(2), edge2::tell);
+        running.put(fabric.address(2), edge2::answerRemote);
         echoes = LOST;
-        for (var asked : List.of(cloud, edge1, edge2)) {
-            var broken = broken(asked);
-            assertThat(broken.get("link").textValue()).isEqualTo("probes");
-            assertThat(broken.get("message").textValue()).startsWith("no packet is answered just now");
+        for (var service : List.of(cloud, edge1, edge2)) {
+            var brokenLink = brokenLink(service);
+            assertThat(brokenLink.get("link").textValue()).isEqualTo("probes");
+            assertThat(brokenLink.get("message").textValue())
+                    .startsWith("no packet is answered just now");
         }
     }
 
-    private static JsonNode broken(DiagnosticsService asked) throws IOException {
-        var body = answer(asked.answer(List.of("explain", "node1", "node2"))).get("body");
+    private static JsonNode brokenLink(DiagnosticsService service) throws IOException {
+        var body = parse(service.answer(List.of("explain", "node1", "node2"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         return body.get("broken");
     }
 
     /**
-     * Makes a node report one broken link for path queries. The node answers all other queries as usual.
+     * Makes a node report one broken link for path queries. The node answers all other queries as
+     * usual.
      */
-    private void tells(int node, String link, String says, String fix) {
-        BiFunction<IpAddress, String, String> former = node == 1 ? edge1::tell : edge2::tell;
+    private void reportBrokenLink(int node, String link, String message, String fix) {
+        BiFunction<IpAddress, String, String> original =
+                node == 1 ? edge1::answerRemote : edge2::answerRemote;
         running.put(
                 fabric.address(node),
-                (from, question) ->
-                        question.startsWith("way")
+                (from, query) ->
+                        query.startsWith("way")
                                 ? """
                                 {"links":[{"link":"%s","state":"broken","message":"%s","records":[],"fix":"%s"}]}
                                 """
-                                        .formatted(link, says, fix)
-                                : former.apply(from, question));
+                                        .formatted(link, message, fix)
+                                : original.apply(from, query));
     }
 
     @Test
-    void whoIsNoNodeIsToldFromWhoIsMisspelled() throws IOException {
+    void distinguishesRevokedNodeFromMisspelledName() throws IOException {
         assertThat(problem(cloud, "edge5")).isEqualTo("revoked");
         assertThat(problem(cloud, "ndoe2"))
                 .isEqualTo("no node is called 'ndoe2'; did you mean node2?");
@@ -222,21 +231,21 @@ class DiagnosticsServiceTest {
         assertThat(problem(edge1, "edge5")).contains("a cloud node knows all");
     }
 
-    private static String problem(DiagnosticsService asked, String name) throws IOException {
-        return answer(asked.answer(List.of("explain", "node1", name)))
+    private static String problem(DiagnosticsService service, String name) throws IOException {
+        return parse(service.answer(List.of("explain", "node1", name)))
                 .at("/body/problem")
                 .textValue();
     }
 
     @Test
-    void whatMakesNoSenseIsSaid() throws IOException {
+    void returnsErrorStatusForInvalidOrEarlyQuery() throws IOException {
         assertThat(
-                        answer(cloud.answer(List.of("explain", "node1", "edge9")))
+                        parse(cloud.answer(List.of("explain", "node1", "edge9")))
                                 .get("status")
                                 .intValue())
                 .isEqualTo(404);
         assertThat(
-                        answer(cloud.answer(List.of("explain", "node1", "10.244.1.7")))
+                        parse(cloud.answer(List.of("explain", "node1", "10.244.1.7")))
                                 .get("status")
                                 .intValue())
                 .isEqualTo(400);
@@ -249,23 +258,23 @@ class DiagnosticsServiceTest {
                         _ -> Optional.empty(),
                         List::of);
         assertThat(
-                        answer(early.answer(List.of("explain", "node1", "node2")))
+                        parse(early.answer(List.of("explain", "node1", "node2")))
                                 .get("status")
                                 .intValue())
                 .isEqualTo(503);
     }
 
     @Test
-    void whoIsNoNodeAnyMoreIsNotToldToWait() throws IOException {
-        var stranger = node(4);
-        assertThat(answer(stranger.answer(List.of("checks"))).at("/body/problem").textValue())
+    void advisesNewInvitationOnRemovedNode() throws IOException {
+        var removedNode = node(4);
+        assertThat(parse(removedNode.answer(List.of("checks"))).at("/body/problem").textValue())
                 .contains("new invitation");
     }
 
     @Test
-    void allNodesAreCheckedAndTheSilentOneIsSaid() throws IOException {
+    void checksAllNodesAndReportsUnresponsiveNode() throws IOException {
         running.remove(fabric.address(3));
-        var body = answer(cloud.answer(List.of("checks"))).get("body");
+        var body = parse(cloud.answer(List.of("checks"))).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/nodes")).hasSize(4);
         assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
@@ -275,14 +284,14 @@ class DiagnosticsServiceTest {
                 .hasToString("[\"node0\",\"node2\",\"node3\"]");
         assertThat(body.at("/communities"))
                 .hasToString("{\"line\":[\"node1\",\"node2\",\"node3\"]}");
-        assertThat(answer(edge1.answer(List.of("checks"))).at("/body/nodes")).hasSize(1);
+        assertThat(parse(edge1.answer(List.of("checks"))).at("/body/nodes")).hasSize(1);
     }
 
     @Test
-    void whoCannotAskSaysWhyAndBlamesNobody() throws IOException {
+    void reportsLocalCauseWhenQueryCannotBeSent() throws IOException {
         var starting =
                 new DiagnosticsService(
-                        Objects.requireNonNull(boards.get(0)),
+                        Objects.requireNonNull(statusRegistries.get(0)),
                         changes,
                         (_, _, _) ->
                                 CompletableFuture.failedStage(
@@ -290,33 +299,33 @@ class DiagnosticsServiceTest {
                         (_, _, _) -> List.of(),
                         _ -> Optional.empty(),
                         List::of);
-        assertThat(answer(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
+        assertThat(parse(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
                 .hasToString("\"node1 cannot be asked: it is starting\"");
     }
 
     @Test
-    void whoeverHoldsOtherRecordsIsBehind() throws IOException {
+    void reportsNodeWithDifferentRecordsAsOutdated() throws IOException {
         var other = new SmallFabric("127.0.86.0/24", 4);
-        Objects.requireNonNull(boards.get(2))
-                .leave(new StatusRegistry.Decided(other.view(), other.plan(2)));
-        var body = answer(cloud.answer(List.of("checks"))).get("body");
+        Objects.requireNonNull(statusRegistries.get(2))
+                .publish(new StatusRegistry.ViewAndPlan(other.view(), other.plan(2)));
+        var body = parse(cloud.answer(List.of("checks"))).get("body");
         assertThat(body.at("/nodes/2/current").booleanValue()).isFalse();
     }
 
     @Test
-    void aChangeIsFollowedToTheNodesThatItConcerns() throws IOException {
-        changes.believe(fabric.view());
+    void tracksChangeOnAffectedNodes() throws IOException {
+        changes.updateView(fabric.view());
         changes.heard("earlier", "earlier");
         changes.heard("5e1f0c3a", "earlier");
-        fabric.regroup(1, 2);
-        changes.believe(fabric.view());
+        fabric.setCommunityMembers(1, 2);
+        changes.updateView(fabric.view());
         for (var node : List.of(0, 1)) {
-            hold(node);
+            markApplied(node);
         }
         decide(2);
         running.remove(fabric.address(3));
 
-        var body = answer(cloud.answer(List.of("convergence", "5e1f"))).get("body");
+        var body = parse(cloud.answer(List.of("convergence", "5e1f"))).get("body");
         assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/change/id").textValue()).isEqualTo("5e1f0c3a");
         assertThat(body.at("/nodes").findValuesAsText("state"))
@@ -324,86 +333,88 @@ class DiagnosticsServiceTest {
         assertThat(body.at("/nodes/1/toKernelSeconds").doubleValue()).isBetween(0.0, 60.0);
         assertThat(body.at("/sites/1/toKernel/changes").intValue()).isOne();
 
-        var behind = answer(cloud.answer(List.of("convergence"))).at("/body/nodes");
-        assertThat(behind.findValuesAsText("node")).containsExactly("node2", "node3");
-        var own = answer(edge1.answer(List.of("convergence"))).get("body");
+        var outdated = parse(cloud.answer(List.of("convergence"))).at("/body/nodes");
+        assertThat(outdated.findValuesAsText("node")).containsExactly("node2", "node3");
+        var own = parse(edge1.answer(List.of("convergence"))).get("body");
         assertThat(own.get("change").isNull()).isTrue();
         assertThat(own.at("/sites/0/nodes").intValue()).isOne();
-        var unknown = answer(cloud.answer(List.of("convergence", "77")));
+        var unknown = parse(cloud.answer(List.of("convergence", "77")));
         assertThat(unknown.get("status").intValue()).isEqualTo(404);
         assertThat(unknown.at("/body/problem").textValue()).contains("5e1f0c3a, earlier");
     }
 
     /**
-     * Records a node's plan as applied and its tunnels as healthy, as the node agent's actors would.
+     * Records a node's plan as applied and its tunnels as healthy, as the node agent's actors
+     * would.
      */
-    private void hold(int node) {
+    private void markApplied(int node) {
         var plan = decide(node);
-        var board = Objects.requireNonNull(boards.get(node));
-        board.leave(new StatusRegistry.Machine(plan, true));
+        var statusRegistry = Objects.requireNonNull(statusRegistries.get(node));
+        statusRegistry.publish(new StatusRegistry.HostState(plan, true));
         var tunnels = new TreeMap<String, PeerHealth>();
         plan.peers()
                 .values()
                 .forEach(peer ->
                         tunnels.put(
-                                peer.name(), new PeerHealth(peer.name(), Health.CARRIES, 1, null)));
-        board.leave(new StatusRegistry.Tunnels(tunnels));
+                                peer.name(), new PeerHealth(peer.name(), Health.HEALTHY, 1, null)));
+        statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
     }
 
     private Plan decide(int node) {
         var plan = fabric.plan(node);
-        Objects.requireNonNull(boards.get(node))
-                .leave(new StatusRegistry.Decided(fabric.view(), plan));
+        Objects.requireNonNull(statusRegistries.get(node))
+                .publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
         return plan;
     }
 
     @Test
-    void aPodAsksThePodThatAnswersProbes() throws IOException {
-        var body = answer(cloud.answer(List.of("ping", "node1", "node2", "3"))).get("body");
+    void pingTargetsProbePodOfPeer() throws IOException {
+        var body = parse(cloud.answer(List.of("ping", "node1", "node2", "3"))).get("body");
         assertThat(JsonSchemas.violations("ping.schema.json", body.toString())).isEmpty();
         assertThat(echoRequests).containsExactly("null 10.244.2.254 3");
-        assertThat(answer(cloud.answer(List.of("ping", "node1", "node2", "21"))).at("/status"))
+        assertThat(parse(cloud.answer(List.of("ping", "node1", "node2", "21"))).at("/status"))
                 .hasToString("400");
-        assertThat(edge2.tell(fabric.address(1), "echo 10.244.1.254 3"))
+        assertThat(edge2.answerRemote(fabric.address(1), "echo 10.244.1.254 3"))
                 .as("an edge node cannot request a ping from another node")
                 .isEmpty();
     }
 
-    private static JsonNode answer(@Nullable String line) throws IOException {
+    private static JsonNode parse(@Nullable String line) throws IOException {
         return JSON.readTree(Objects.requireNonNull(line));
     }
 
     private DiagnosticsService node(int node) {
-        var board = new StatusRegistry();
-        boards.put(node, board);
+        var statusRegistry = new StatusRegistry();
+        statusRegistries.put(node, statusRegistry);
         var plan = fabric.plan(node);
-        board.leave(new StatusRegistry.Decided(fabric.view(), plan));
-        board.leave(new StatusRegistry.Machine(plan, true));
-        var inquiry =
+        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
+        statusRegistry.publish(new StatusRegistry.HostState(plan, true));
+        var diagnostics =
                 new DiagnosticsService(
-                        board,
+                        statusRegistry,
                         node == 0 ? changes : new ChangeLog(System::nanoTime),
-                        (to, question, _) -> {
+                        (to, query, _) -> {
                             if (frozen.contains(to)) {
                                 return new CompletableFuture<>();
                             }
                             var handler = running.get(to);
-                            var told =
+                            var reply =
                                     handler == null
                                             ? ""
-                                            : handler.apply(fabric.address(node), question);
-                            return told.isEmpty()
-                                    ? CompletableFuture.failedStage(new TimeoutException("node is unresponsive"))
-                                    : CompletableFuture.completedStage(told);
+                                            : handler.apply(fabric.address(node), query);
+                            return reply.isEmpty()
+                                    ? CompletableFuture.failedStage(
+                                            new TimeoutException("node is unresponsive"))
+                                    : CompletableFuture.completedStage(reply);
                         },
                         (source, to, count) -> {
-                            echoEnds.join();
+                            echoCompletion.join();
                             echoRequests.add(source + " " + to + " " + count);
-                            return silentPods.contains(to.toString()) ? LOST : echoes;
+                            return unresponsivePods.contains(to.toString()) ? LOST : echoes;
                         },
                         name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"),
                         List::of);
-        running.put(fabric.address(node), inquiry::tell);
-        return inquiry;
+        running.put(fabric.address(node), diagnostics::answerRemote);
+        return diagnostics;
     }
 }

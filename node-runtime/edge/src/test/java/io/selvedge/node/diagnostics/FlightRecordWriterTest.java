@@ -35,12 +35,11 @@ class FlightRecordWriterTest {
     private final FlightRecorder recorder = new FlightRecorder(now::get);
 
     @Test
-    void r7_whatLedToAFailureOutlastsTheOutageAndIsJoinedByTheOtherEndsOnceThatAnswers(
-            @TempDir Path data) throws IOException {
+    void savesEventsBeforeFailureAndMergesPeerEventsLater(@TempDir Path data) throws IOException {
         var answer = new AtomicReference<>("");
-        var folder = Files.createDirectories(data.resolve(FlightRecordWriter.FOLDER));
+        var directory = Files.createDirectories(data.resolve(FlightRecordWriter.DIRECTORY));
         for (int i = 0; i < FlightRecordWriter.FILES_MAX; i++) {
-            Files.createFile(folder.resolve("20200101T0000%02d-edge9.txt".formatted(i)));
+            Files.createFile(directory.resolve("20200101T0000%02d-edge9.txt".formatted(i)));
         }
         recorder.onFailure(
                 new FlightRecordWriter(
@@ -50,13 +49,13 @@ class FlightRecordWriterTest {
                                 _ -> CompletableFuture.completedStage(answer.get()),
                                 Duration.ofMillis(50))
                         ::failed);
-        recorder.see(new PeerHealth("edge2", Health.CARRIES, 0, null));
+        recorder.observe(new PeerHealth("edge2", Health.HEALTHY, 0, null));
         now.set(5_000);
-        recorder.see(new PeerHealth("edge2", Health.DEAD, 0, null));
+        recorder.observe(new PeerHealth("edge2", Health.DOWN, 0, null));
         IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
         Callable<String> newest =
                 () -> {
-                    try (var files = Files.list(folder)) {
+                    try (var files = Files.list(directory)) {
                         return Files.readString(
                                 files.filter(file -> file.toString().endsWith(".txt"))
                                         .max(Comparator.naturalOrder())
@@ -66,7 +65,7 @@ class FlightRecordWriterTest {
 
         await().until(newest, text -> text.contains("edge2 could not be asked yet"));
         answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
-        var text = await().until(newest, said -> said.contains("path:"));
+        var text = await().until(newest, content -> content.contains("path:"));
 
         assertThat(text)
                 .containsSubsequence(
@@ -75,35 +74,35 @@ class FlightRecordWriterTest {
                         "edge1  probes: dead",
                         "try 999")
                 .doesNotContain("try 500", "no line", "asked yet");
-        assertThat(folder.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
+        assertThat(directory.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
     }
 
     @Test
-    void r7_aTunnelThatTheOtherEndRemovedFirstHasNotFailed(@TempDir Path data) {
-        var flights =
+    void writesNoRecordWhenPeerWasRemovedFromPlan(@TempDir Path data) {
+        var writer =
                 new FlightRecordWriter(
                         "edge1",
                         data,
                         recorder,
                         _ -> CompletableFuture.completedStage("0 path: none"),
                         Duration.ofMillis(50));
-        fall("removed");
-        recorder.see(
+        failTunnel("removed");
+        recorder.observe(
                 withoutPeers(), new ObservedPaths(List.of(), List.of(), new TreeSet<>()), Map.of());
-        fall("fallen");
+        failTunnel("fallen");
 
-        flights.failed("removed");
-        flights.failed("fallen");
+        writer.failed("removed");
+        writer.failed("fallen");
 
-        var folder = data.resolve(FlightRecordWriter.FOLDER).toFile();
+        var directory = data.resolve(FlightRecordWriter.DIRECTORY).toFile();
         await().during(Duration.ofMillis(300))
                 .untilAsserted(() ->
-                        assertThat(folder.list()).singleElement(STRING).endsWith("-fallen.txt"));
+                        assertThat(directory.list()).singleElement(STRING).endsWith("-fallen.txt"));
     }
 
-    private void fall(String peer) {
-        recorder.see(new PeerHealth(peer, Health.CARRIES, 0, null));
-        recorder.see(new PeerHealth(peer, Health.DEAD, 0, null));
+    private void failTunnel(String peer) {
+        recorder.observe(new PeerHealth(peer, Health.HEALTHY, 0, null));
+        recorder.observe(new PeerHealth(peer, Health.DOWN, 0, null));
     }
 
     private static Plan withoutPeers() {

@@ -4,7 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.ipsec.Esp;
+import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
@@ -12,25 +12,23 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the status that the node agent returns on its socket.
- */
+/** Tests the status that the node agent returns on its socket. */
 class NodeStatusTest {
-    private final StatusRegistry board = new StatusRegistry();
+    private final StatusRegistry statusRegistry = new StatusRegistry();
     private final NodeStatus status =
             new NodeStatus(
                     "node1",
-                    board,
+                    statusRegistry,
                     new OperationLedger(),
                     () -> Duration.ZERO,
                     () -> null,
-                    () -> Esp.AUTO,
+                    () -> EspBackend.AUTO,
                     () -> Map.of("pair_dropped", new NftCounter(3, 180)));
 
     @Test
-    void itTellsWhatTheFilterDroppedOnceItHasLookedAtTheMachine() {
+    void reportsFilterDropsOnlyAfterHostWasObserved() {
         assertThat(status.json()).contains("\"drops\":null");
-        board.leave(new StatusRegistry.Machine(null, false));
+        statusRegistry.publish(new StatusRegistry.HostState(null, false));
         assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
     }
 }

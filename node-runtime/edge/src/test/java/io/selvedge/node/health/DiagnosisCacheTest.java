@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
@@ -20,17 +20,18 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that an unresponsive peer is diagnosed immediately and then with backoff, and that the diagnosis is discarded when the peer responds.
+ * Tests that an unresponsive peer is diagnosed immediately and then with backoff, and that the
+ * diagnosis is discarded when the peer responds.
  */
 class DiagnosisCacheTest {
     private static final Fault FIREWALL = new Fault(Step.FIREWALL, "chain FORWARD");
-    private final DiagnosisCache reasons = new DiagnosisCache();
+    private final DiagnosisCache cache = new DiagnosisCache();
 
-    private static UnreachablePeer silent(String peer, Kind kind) {
-        return silent(peer, kind, true);
+    private static UnreachablePeer unreachable(String peer, Kind kind) {
+        return unreachable(peer, kind, true);
     }
 
-    private static UnreachablePeer silent(String peer, Kind kind, boolean fell) {
+    private static UnreachablePeer unreachable(String peer, Kind kind, boolean wasUp) {
         var address = IpAddress.parse("100.71.0.9");
         var plan =
                 new PeerPlan(
@@ -47,91 +48,95 @@ class DiagnosisCacheTest {
         return new UnreachablePeer(
                 plan,
                 kind,
-                new ProbeTarget(new ProbeSource(address, new Commands(List.of())), address),
-                fell);
+                new ProbeTarget(new ProbeSource(address, new CommandRunner(List.of())), address),
+                wasUp);
     }
 
-    private List<String> round(long now, UnreachablePeer... silences) {
-        for (var silence : silences) {
-            reasons.of(silence);
+    private List<String> round(long now, UnreachablePeer... peers) {
+        for (var peer : peers) {
+            cache.of(peer);
         }
-        var due = reasons.endRound(now);
-        reasons.searching(due, now);
+        var due = cache.endRound(now);
+        cache.markStarted(due, now);
         return due.stream().map(UnreachablePeer::key).toList();
     }
 
     @Test
-    void whatIsFoundIsSaidUntilThePeerAnswers() {
-        var edge4 = silent("edge4", Kind.ANSWERS);
+    void keepsDiagnosisUntilPeerResponds() {
+        var edge4 = unreachable("edge4", Kind.PING);
         assertThat(round(0, edge4)).containsExactly("edge4");
-        reasons.found(Map.of("edge4", FIREWALL));
-        assertThat(reasons.of(edge4)).isEqualTo(FIREWALL);
-        assertThat(reasons.of(silent("edge4", Kind.TUNNEL))).as("a different kind of failure").isNull();
-        reasons.endRound(1);
-        reasons.endRound(2);
-        assertThat(reasons.of(edge4)).as("the peer responded in the meantime").isNull();
+        cache.storeFaults(Map.of("edge4", FIREWALL));
+        assertThat(cache.of(edge4)).isEqualTo(FIREWALL);
+        assertThat(cache.of(unreachable("edge4", Kind.TUNNEL)))
+                .as("a different kind of failure")
+                .isNull();
+        cache.endRound(1);
+        cache.endRound(2);
+        assertThat(cache.of(edge4)).as("the peer responded in the meantime").isNull();
     }
 
     @Test
-    void aReasonIsSoughtUntilItIsFoundOrWasSoughtInVain() {
-        var edge4 = silent("edge4", Kind.TUNNEL);
-        assertThat(reasons.isSought(edge4)).isTrue();
+    void diagnosisIsPendingUntilCauseIsFoundOrAttemptFails() {
+        var edge4 = unreachable("edge4", Kind.TUNNEL);
+        assertThat(cache.isPending(edge4)).isTrue();
         round(0, edge4);
-        assertThat(reasons.isSought(edge4)).as("diagnosis in progress").isTrue();
-        round(DiagnosisCache.AGAIN_MILLIS, edge4);
-        assertThat(reasons.isSought(edge4)).as("diagnosis found no cause").isFalse();
+        assertThat(cache.isPending(edge4)).as("diagnosis in progress").isTrue();
+        round(DiagnosisCache.RETRY_MIN_MILLIS, edge4);
+        assertThat(cache.isPending(edge4)).as("diagnosis found no cause").isFalse();
 
-        round(0, silent("edge5", Kind.TUNNEL));
-        reasons.found(Map.of("edge5", FIREWALL));
-        assertThat(reasons.isSought(silent("edge5", Kind.TUNNEL))).isFalse();
+        round(0, unreachable("edge5", Kind.TUNNEL));
+        cache.storeFaults(Map.of("edge5", FIREWALL));
+        assertThat(cache.isPending(unreachable("edge5", Kind.TUNNEL))).isFalse();
     }
 
     @Test
-    void aSilenceThatLastsIsLookedIntoEverMoreSeldom() {
-        var edge4 = silent("edge4", Kind.ANSWERS);
+    void backsOffWhilePeerStaysUnresponsive() {
+        var edge4 = unreachable("edge4", Kind.PING);
         long hour = 3_600_000;
-        long searched =
+        long diagnosisCount =
                 IntStream.range(0, (int) hour / 1_000)
                         .filter(second -> !round(second * 1_000L, edge4).isEmpty())
                         .count();
-        assertThat(searched).isBetween(hour / DiagnosisCache.AGAIN_MILLIS_MAX, 27L);
-        reasons.doubt();
-        assertThat(round(hour + DiagnosisCache.AGAIN_MILLIS, edge4)).as("after invalidation").isNotEmpty();
+        assertThat(diagnosisCount).isBetween(hour / DiagnosisCache.RETRY_MAX_MILLIS, 27L);
+        cache.invalidate();
+        assertThat(round(hour + DiagnosisCache.RETRY_MIN_MILLIS, edge4))
+                .as("after invalidation")
+                .isNotEmpty();
     }
 
     @Test
-    void aTunnelIsGivenTheTimeToBegin() {
-        var edge4 = silent("edge4", Kind.TUNNEL, false);
+    void delaysDiagnosisOfNewTunnel() {
+        var edge4 = unreachable("edge4", Kind.TUNNEL, false);
         assertThat(round(0, edge4)).isEmpty();
-        assertThat(round(DiagnosisCache.BEGINS_MILLIS - 1, edge4)).isEmpty();
-        assertThat(round(DiagnosisCache.BEGINS_MILLIS, edge4)).containsExactly("edge4");
+        assertThat(round(DiagnosisCache.STARTUP_GRACE_MILLIS - 1, edge4)).isEmpty();
+        assertThat(round(DiagnosisCache.STARTUP_GRACE_MILLIS, edge4)).containsExactly("edge4");
     }
 
     @Test
-    void nobodyCriesForADirectPathThatComesBackSoon() {
-        var edge4 = silent("edge4", Kind.SHORTCUT);
+    void delaysDiagnosisOfRelayFallback() {
+        var edge4 = unreachable("edge4", Kind.DIRECT_PATH);
         assertThat(round(0, edge4)).isEmpty();
-        assertThat(round(DiagnosisCache.DETOUR_MILLIS - 1, edge4)).isEmpty();
-        assertThat(round(DiagnosisCache.DETOUR_MILLIS, edge4)).containsExactly("edge4");
+        assertThat(round(DiagnosisCache.RELAYED_GRACE_MILLIS - 1, edge4)).isEmpty();
+        assertThat(round(DiagnosisCache.RELAYED_GRACE_MILLIS, edge4)).containsExactly("edge4");
     }
 
     @Test
-    void whyATunnelFellIsSearchedAtOnce() {
-        var edge4 = silent("edge4", Kind.ANSWERS);
+    void diagnosesFailedTunnelImmediately() {
+        var edge4 = unreachable("edge4", Kind.PING);
         assertThat(round(0, edge4)).containsExactly("edge4");
-        assertThat(round(1, silent("edge4", Kind.TUNNEL))).containsExactly("edge4");
+        assertThat(round(1, unreachable("edge4", Kind.TUNNEL))).containsExactly("edge4");
     }
 
     @Test
-    void aFloodOfSilencesTakesTurns() {
+    void diagnosesManyPeersInTurn() {
         var all =
-                IntStream.range(0, 3 * DiagnosisCache.AT_ONCE)
-                        .mapToObj(i -> silent("edge" + i, Kind.ANSWERS))
+                IntStream.range(0, 3 * DiagnosisCache.BATCH_SIZE)
+                        .mapToObj(i -> unreachable("edge" + i, Kind.PING))
                         .toArray(UnreachablePeer[]::new);
-        var seen = new TreeSet<String>();
+        var diagnosed = new TreeSet<String>();
         for (int i = 0; i < 3; i++) {
-            seen.addAll(round(i, all));
+            diagnosed.addAll(round(i, all));
         }
-        assertThat(seen).hasSize(all.length);
+        assertThat(diagnosed).hasSize(all.length);
     }
 }

@@ -4,48 +4,46 @@ package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.health.PmtuSearch.Found;
+import io.selvedge.node.health.PmtuSearch.Result;
 import io.selvedge.paths.PeerPath;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests when full-size packets are probed, and which faults and MTU limits result.
- */
+/** Tests when full-size packets are probed, and which faults and MTU limits result. */
 class PathMtusTest {
     private static final PeerPath PATH =
             new PeerPath(
                     "edge2",
                     PeerPath.State.UP,
-                    PeerPath.Way.DIRECT,
+                    PeerPath.PathType.DIRECT,
                     List.of(),
                     List.of(),
                     0,
-                    PeerPath.Course.PLAIN);
+                    PeerPath.Details.NONE);
 
-    private final PathMtus sizes = new PathMtus();
+    private final PathMtus mtus = new PathMtus();
 
     @Test
-    void whatPodsAloneLoseIsSaidAndNotClamped() {
-        assertThat(sizes.found(PATH, new Found(0, 1_000), 0)).isFalse();
-        assertThat(sizes.ofPods("edge2")).isNotNull();
-        assertThat(sizes.fault("edge2")).isNull();
-        assertThat(sizes.isDue(PATH, 21_000)).isTrue();
+    void reportsPodOnlyMtuLossWithoutClamping() {
+        assertThat(mtus.store(PATH, new Result(0, 1_000), 0)).isFalse();
+        assertThat(mtus.podFault("edge2")).isNotNull();
+        assertThat(mtus.tunnelFault("edge2")).isNull();
+        assertThat(mtus.isDue(PATH, 21_000)).isTrue();
 
-        assertThat(sizes.found(PATH, new Found(1_200, 0), 21_000)).isTrue();
-        assertThat(sizes.ofPods("edge2")).isNull();
-        assertThat(sizes.fault("edge2")).isNotNull();
+        assertThat(mtus.store(PATH, new Result(1_200, 0), 21_000)).isTrue();
+        assertThat(mtus.podFault("edge2")).isNull();
+        assertThat(mtus.tunnelFault("edge2")).isNotNull();
     }
 
     @Test
-    void anotherFirewallHasThemTriedSoonAndMoreChangesDoNotPutThatOff() {
-        var _ = sizes.found(PATH, new Found(0, 0), 0);
-        assertThat(sizes.isDue(PATH, 50_000)).isFalse();
+    void probesSoonAfterFirewallChangeDespiteFurtherChanges() {
+        var _ = mtus.store(PATH, new Result(0, 0), 0);
+        assertThat(mtus.isDue(PATH, 50_000)).isFalse();
 
-        sizes.doubt(10_000);
-        sizes.doubt(14_000);
+        mtus.invalidate(10_000);
+        mtus.invalidate(14_000);
 
-        assertThat(sizes.isDue(PATH, 14_000)).isFalse();
-        assertThat(sizes.isDue(PATH, 16_000)).isTrue();
+        assertThat(mtus.isDue(PATH, 14_000)).isFalse();
+        assertThat(mtus.isDue(PATH, 16_000)).isTrue();
     }
 }

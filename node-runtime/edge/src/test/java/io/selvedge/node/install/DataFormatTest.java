@@ -11,25 +11,23 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a release does not modify a data directory that a later release wrote.
- */
+/** Tests that a release does not modify a data directory that a later release wrote. */
 class DataFormatTest {
-    @TempDir private Path folder;
+    @TempDir private Path directory;
 
     @Test
-    void aLaterOneIsRefusedAndStays() throws IOException {
-        var file = Files.writeString(folder.resolve("format"), (DataFormat.CURRENT + 1) + "\n");
-        assertThatThrownBy(() -> DataFormat.require(folder))
+    void rejectsNewerFormatAndLeavesFileUnchanged() throws IOException {
+        var file = Files.writeString(directory.resolve("format"), (DataFormat.CURRENT + 1) + "\n");
+        assertThatThrownBy(() -> DataFormat.requireSupported(directory))
                 .hasMessageContaining("run the one that wrote it");
         assertThat(file).hasContent(Integer.toString(DataFormat.CURRENT + 1));
     }
 
     @Test
-    void oneThatSaysNothingOrHasRottedIsThisOne() throws IOException {
-        DataFormat.require(folder);
-        Files.writeString(folder.resolve("format"), "q");
-        DataFormat.require(folder);
-        assertThat(folder.resolve("format")).hasContent(Integer.toString(DataFormat.CURRENT));
+    void treatsMissingOrCorruptFormatFileAsCurrent() throws IOException {
+        DataFormat.requireSupported(directory);
+        Files.writeString(directory.resolve("format"), "q");
+        DataFormat.requireSupported(directory);
+        assertThat(directory.resolve("format")).hasContent(Integer.toString(DataFormat.CURRENT));
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,13 +15,14 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that {@code docs/metrics.md} lists exactly the metric families that the code defines, with the same types, labels and help texts.
+ * Checks that {@code docs/metrics.md} lists exactly the metric families that the code defines, with
+ * the same types, labels and help texts.
  */
 class MetricsPageTest {
     private static final Path PAGE = Path.of("../../docs/metrics.md");
 
     @Test
-    void itsTableIsTheRegistry() throws IOException {
+    void tableMatchesDefinedMetrics() throws IOException {
         assertThat(Files.readAllLines(PAGE))
                 .filteredOn(line -> line.startsWith("| `selvedge_"))
                 .containsExactlyElementsOf(
@@ -29,7 +30,7 @@ class MetricsPageTest {
     }
 
     @Test
-    void itsExamplesNameNoOthers() throws IOException {
+    void mentionsOnlyDefinedMetrics() throws IOException {
         var names = Arrays.stream(Metric.values()).map(Metric::toString).toList();
         assertThat(Pattern.compile("selvedge_\\w+").matcher(Files.readString(PAGE)).results())
                 .extracting(name -> name.group().replaceFirst("_bucket$", ""))
@@ -37,13 +38,13 @@ class MetricsPageTest {
     }
 
     @Test
-    void itTellsWhatGossipRefuses() throws IOException {
+    void listsAllGossipRejectionReasons() throws IOException {
         assertThat(
                         Files.readAllLines(PAGE).stream()
                                 .filter(line -> line.matches("\\| `[a-z-]+` \\| .*"))
                                 .map(line -> line.split("`", -1)[1]))
                 .containsExactlyElementsOf(
-                        Arrays.stream(Refusal.values())
+                        Arrays.stream(RejectionReason.values())
                                 .map(each -> each.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                                 .toList());
     }

@@ -29,20 +29,19 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the HTTP responses of the metrics, readiness and liveness endpoints.
- */
+/** Tests the HTTP responses of the metrics, readiness and liveness endpoints. */
 class MetricsServerTest {
-    private final StatusRegistry board = new StatusRegistry();
+    private final StatusRegistry statusRegistry = new StatusRegistry();
     private final SortedMap<String, Duration> hung = new TreeMap<>();
-    private final AtomicInteger made = new AtomicInteger();
-    private final MetricsServer door = new MetricsServer(board, () -> hung, this::metrics);
+    private final AtomicInteger collections = new AtomicInteger();
+    private final MetricsServer metricsServer =
+            new MetricsServer(statusRegistry, () -> hung, this::metrics);
     private final HttpClient client = HttpClient.newHttpClient();
     private LineServer server;
 
     @BeforeEach
     void open() throws IOException {
-        server = LineServer.open(0, LineServer.Answers.of(door::answer));
+        server = LineServer.open(0, LineServer.Handler.of(metricsServer::answer));
     }
 
     @AfterEach
@@ -52,28 +51,30 @@ class MetricsServerTest {
     }
 
     @Test
-    void metricsAreMadeWhenTheyAreAskedFor() throws IOException, InterruptedException {
-        assertThat(made).hasValue(0);
+    void collectsMetricsOnDemandAndCachesThem() throws IOException, InterruptedException {
+        assertThat(collections).hasValue(0);
         for (int i = 0; i < 2; i++) {
-            var answer = get("/metrics?name[]=selvedge_health");
-            assertThat(answer.statusCode()).isEqualTo(200);
-            assertThat(answer.headers().firstValue("Content-Type"))
+            var response = get("/metrics?name[]=selvedge_health");
+            assertThat(response.statusCode()).isEqualTo(200);
+            assertThat(response.headers().firstValue("Content-Type"))
                     .hasValue("text/plain; version=0.0.4; charset=utf-8");
-            assertThat(ScrapedText.parse(answer.body()).families()).hasSize(Metric.values().length);
+            assertThat(PrometheusScrape.parse(response.body()).families())
+                    .hasSize(Metric.values().length);
         }
-        assertThat(made).hasValue(1);
+        assertThat(collections).hasValue(1);
     }
 
     @Test
-    void readyIsWhoCarries() throws IOException, InterruptedException {
+    void isReadyOnlyWhenHealthy() throws IOException, InterruptedException {
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body()).startsWith("unknown\n").contains("not brought to a plan");
-        board.leave(new StatusRegistry.Machine(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
-        tunnel(new PeerHealth("edge2", Health.CARRIES, 1, null));
+        statusRegistry.publish(
+                new StatusRegistry.HostState(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
+        setTunnelHealth(new PeerHealth("edge2", Health.HEALTHY, 1, null));
         assertThat(get("/readyz").body()).isEqualTo("carries\n");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
-        tunnel(new PeerHealth("edge2", Health.DEAD, 1, new Fault(Step.ROUTE, "no route")));
-        board.faults().say("ipsec", "its daemon does not start");
+        setTunnelHealth(new PeerHealth("edge2", Health.DOWN, 1, new Fault(Step.ROUTE, "no route")));
+        statusRegistry.faults().raise("ipsec", "its daemon does not start");
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
                 .isEqualTo(
@@ -81,15 +82,15 @@ class MetricsServerTest {
     }
 
     @Test
-    void manyReasonsAreAFew() throws IOException, InterruptedException {
+    void truncatesLongListOfFaults() throws IOException, InterruptedException {
         for (int i = 0; i < 1_000; i++) {
-            board.faults().say("part" + i, "why");
+            statusRegistry.faults().raise("part" + i, "why");
         }
         assertThat(get("/readyz").body()).endsWith("\nand 981 more\n").hasLineCount(22);
     }
 
     @Test
-    void aNodeThatDoesNotCarryLivesUntilAPartHangs() throws IOException, InterruptedException {
+    void livenessFailsOnlyWhenComponentHangs() throws IOException, InterruptedException {
         assertThat(get("/healthz").statusCode()).isEqualTo(200);
         hung.put("paths", Duration.ofMinutes(2));
         assertThat(get("/healthz").statusCode()).isEqualTo(503);
@@ -97,24 +98,25 @@ class MetricsServerTest {
     }
 
     @Test
-    void nothingElseIsAnswered() throws IOException, InterruptedException {
+    void rejectsUnknownPathsAndMethods() throws IOException, InterruptedException {
         assertThat(get("/v1/status").statusCode()).isEqualTo(404);
-        assertThat(door.answer("POST /metrics HTTP/1.1")).startsWith("HTTP/1.1 405 ");
-        assertThat(door.answer("restart-cluster")).startsWith("HTTP/1.1 405 ");
+        assertThat(metricsServer.answer("POST /metrics HTTP/1.1")).startsWith("HTTP/1.1 405 ");
+        assertThat(metricsServer.answer("restart-cluster")).startsWith("HTTP/1.1 405 ");
     }
 
-    private void tunnel(PeerHealth health) {
-        board.leave(new StatusRegistry.Tunnels(new TreeMap<>(Map.of(health.peer(), health))));
+    private void setTunnelHealth(PeerHealth health) {
+        statusRegistry.publish(
+                new StatusRegistry.Tunnels(new TreeMap<>(Map.of(health.peer(), health))));
     }
 
     private NodeMetrics metrics() {
-        made.incrementAndGet();
+        collections.incrementAndGet();
         return new NodeMetrics(
-                board,
+                statusRegistry,
                 new OperationLedger(),
                 new ProbeCounts(),
                 Map::of,
-                new CertificateAges(Path.of("none")),
+                new CertificateDates(Path.of("none")),
                 TreeMap::new);
     }
 

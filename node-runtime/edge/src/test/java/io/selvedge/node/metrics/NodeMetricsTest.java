@@ -7,23 +7,23 @@ import static org.assertj.core.api.Assertions.entry;
 
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolveSettings;
-import io.selvedge.dns.resolve.Upstreams;
+import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.NameServers;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.nft.DeniedPair;
-import io.selvedge.driver.nft.Drops;
+import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.FpingProber.Use;
+import io.selvedge.node.paths.FpingProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.Backlog;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.Gossiped;
+import io.selvedge.node.status.StatusRegistry.GossipStats;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.DataBudget;
@@ -34,7 +34,7 @@ import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
 import io.selvedge.plan.service.ServiceFacts;
-import io.selvedge.replication.gossip.Refusal;
+import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.service.Services;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
@@ -52,29 +52,28 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the Prometheus metrics of a node with 200 tunnels.
- */
+/** Tests the Prometheus metrics of a node with 200 tunnels. */
 class NodeMetricsTest {
     private static final int TUNNELS = 200;
     private static final Instant ISSUED = Instant.parse("2026-11-22T12:00:00Z");
 
-    @TempDir private Path enrolment = Path.of("");
-    private final StatusRegistry board = new StatusRegistry();
+    @TempDir private Path enrollmentDir = Path.of("");
+    private final StatusRegistry statusRegistry = new StatusRegistry();
     private final OperationLedger ledger = new OperationLedger();
     private final ProbeCounts probes = new ProbeCounts();
 
     /**
-     * Fake filter counters with three dropped packets: two to the pods of a known node and one from an unknown prefix.
+     * Fake filter counters with three dropped packets: two to the pods of a known node and one from
+     * an unknown prefix.
      */
-    private static final class Dropped implements Drops {
+    private static final class FakeDrops implements DropCounters {
         @Override
         public Map<String, NftCounter> read() {
             return Map.of("pair_dropped", new NftCounter(3, 180));
         }
 
         @Override
-        public Map<DeniedPair, NftCounter> strangers() {
+        public Map<DeniedPair, NftCounter> deniedPairs() {
             var own = Cidr.parse("10.244.1.0/24");
             return Map.of(
                     new DeniedPair(own, Cidr.parse("10.244.0.0/24")), new NftCounter(2, 120),
@@ -83,9 +82,9 @@ class NodeMetricsTest {
     }
 
     @Test
-    void everyFamilyIsToldOnceWithTheLabelsItNames() throws IOException {
-        live();
-        var scraped = scrape(new Dropped());
+    void exportsEveryFamilyOnceWithDeclaredLabels() throws IOException {
+        populateStatus();
+        var scraped = scrape(new FakeDrops());
         assertThat(scraped.families().keySet())
                 .containsExactlyElementsOf(
                         Arrays.stream(Metric.values()).map(Metric::toString).toList());
@@ -96,15 +95,16 @@ class NodeMetricsTest {
             assertThat(family.samples()).as("%s", metric).isNotEmpty();
             if (metric.type() != Metric.Type.HISTOGRAM) {
                 assertThat(family.samples().keySet())
-                        .allSatisfy(labels -> assertThat(names(labels)).isEqualTo(metric.labels()));
+                        .allSatisfy(labels ->
+                                assertThat(labelNames(labels)).isEqualTo(metric.labels()));
             }
         }
     }
 
     @Test
-    void theyTellHowThingsAre() throws IOException {
-        live();
-        var scraped = scrape(new Dropped());
+    void valuesReflectNodeState() throws IOException {
+        populateStatus();
+        var scraped = scrape(new FakeDrops());
         assertThat(scraped.family(Metric.HEALTH).value("health=\"degraded\"")).isOne();
         assertThat(scraped.family(Metric.HEALTH).value("health=\"healthy\"")).isZero();
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"up\"")).isEqualTo(TUNNELS - 1);
@@ -114,18 +114,18 @@ class NodeMetricsTest {
                         scraped.family(Metric.DNS_UPSTREAM)
                                 .value("upstream=\"10.0.0.53:53\",state=\"down\""))
                 .isOne();
-        assertThat(scraped.family(Metric.TUNNEL_CARRIES).samples()).hasSize(TUNNELS);
-        assertThat(scraped.family(Metric.TUNNEL_CARRIES).value("peer=\"edge0\"")).isZero();
+        assertThat(scraped.family(Metric.TUNNEL_UP).samples()).hasSize(TUNNELS);
+        assertThat(scraped.family(Metric.TUNNEL_UP).value("peer=\"edge0\"")).isZero();
         assertThat(scraped.family(Metric.PROBES_TOTAL).value("of=\"path\",result=\"lost\""))
                 .isOne();
         assertThat(scraped.family(Metric.FILTER_DROPPED_BYTES_TOTAL).value("reason=\"pair\""))
                 .isEqualTo(180);
-        assertThat(scraped.family(Metric.FILTER_STRANGERS_PACKETS_TOTAL).samples())
+        assertThat(scraped.family(Metric.FILTER_DENIED_PACKETS_TOTAL).samples())
                 .as("labels use the node name where the owner of the prefix is known")
                 .containsOnly(
                         entry("from=\"node1\",to=\"node0\"", 2.0),
                         entry("from=\"10.244.9.0/24\",to=\"node1\"", 1.0));
-        assertThat(scraped.family(Metric.REFUSALS_TOTAL).value("reason=\"bad-signature\""))
+        assertThat(scraped.family(Metric.GOSSIP_REJECTED_TOTAL).value("reason=\"bad-signature\""))
                 .isEqualTo(7);
         assertThat(scraped.family(Metric.QUEUE_SHED_TOTAL).value("queue=\"gossip\"")).isEqualTo(5);
         assertThat(scraped.family(Metric.QUEUE_LENGTH).value("queue=\"outbox\"")).isEqualTo(2);
@@ -136,11 +136,9 @@ class NodeMetricsTest {
                 .isEqualTo((double) ISSUED.minus(Duration.ofDays(1)).getEpochSecond());
     }
 
-    /**
-     * Simulates a node that has just started and cannot read its filter counters.
-     */
+    /** Simulates a node that has just started and cannot read its filter counters. */
     @Test
-    void whatIsNotKnownHasNoSamplesAndSpoilsNothing() {
+    void omitsSamplesForUnknownValues() {
         var scraped =
                 scrape(() -> {
                     throw new IOException("no nft");
@@ -153,22 +151,23 @@ class NodeMetricsTest {
     }
 
     @Test
-    void aNameCannotEndItsLabel() {
-        board.faults().say("a\"} 1\nb\\", "why");
+    void escapesLabelValues() {
+        statusRegistry.faults().raise("a\"} 1\nb\\", "why");
         assertThat(scrape(Map::of).family(Metric.FAULT).samples())
                 .containsOnlyKeys("part=\"a\\\"} 1\\nb\\\\\"");
     }
 
     /**
-     * Fills the status registry with the state of a running node that has many healthy tunnels and one tunnel that is down.
+     * Fills the status registry with the state of a running node that has many healthy tunnels and
+     * one tunnel that is down.
      */
-    private void live() throws IOException {
+    private void populateStatus() throws IOException {
         var budget = new DataBudget(1_000, 1);
-        board.leave(
+        statusRegistry.publish(
                 List.of(
                         new UplinkState(
                                 "wwan0",
-                                UplinkState.Use.CARRIES,
+                                UplinkState.Use.ACTIVE,
                                 null,
                                 budget,
                                 budget.first(new DataBudget.Reading("boot", 0), LocalDate.EPOCH))));
@@ -177,17 +176,17 @@ class NodeMetricsTest {
         for (int i = 0; i < TUNNELS; i++) {
             var peer = "edge" + i;
             var state = i == 0 ? PeerPath.State.DOWN : PeerPath.State.UP;
-            var health = i == 0 ? Health.DEAD : Health.CARRIES;
+            var health = i == 0 ? Health.DOWN : Health.HEALTHY;
             paths.put(
                     peer,
                     new PeerPath(
                             peer,
                             state,
-                            PeerPath.Way.DIRECT,
+                            PeerPath.PathType.DIRECT,
                             List.of(),
                             List.of(),
                             0,
-                            PeerPath.Course.PLAIN));
+                            PeerPath.Details.NONE));
             healths.put(peer, new PeerHealth(peer, health, 1, null));
         }
         var fabric = new SmallFabric("127.0.87.0/24", 1);
@@ -196,41 +195,43 @@ class NodeMetricsTest {
         var settings =
                 new DnsServer.Settings(
                         new ResolveSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
-                        enrolment,
+                        enrollmentDir,
                         false,
                         Duration.ZERO);
         try (var server = new DnsServer(settings, facts, (_, _) -> {})) {
-            board.leave(
-                    new DnsServerState.Served(
+            statusRegistry.publish(
+                    new DnsServerState.Running(
                             server,
                             zones.domain(),
-                            new DnsServer.Condition(
+                            new DnsServer.Status(
                                     Map.of(),
-                                    Map.of(NameServers.parse("10.0.0.53"), Upstreams.State.DOWN),
+                                    Map.of(
+                                            NameServers.parse("10.0.0.53"),
+                                            UpstreamServers.State.DOWN),
                                     false)));
         }
-        board.leave(new StatusRegistry.Decided(fabric.view(), fabric.plan(1)));
-        board.leave(new StatusRegistry.Machine(fabric.plan(1), true));
-        board.leave(new StatusRegistry.Paths(paths, false));
-        board.leave(new StatusRegistry.Tunnels(healths));
-        board.leave(
-                new StatusRegistry.Fabric(
+        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
+        statusRegistry.publish(new StatusRegistry.HostState(fabric.plan(1), true));
+        statusRegistry.publish(new StatusRegistry.Paths(paths, false));
+        statusRegistry.publish(new StatusRegistry.Tunnels(healths));
+        statusRegistry.publish(
+                new StatusRegistry.Replication(
                         null,
                         new TreeMap<>(),
                         true,
                         true,
-                        new TreeMap<>(Map.of(Refusal.BAD_SIGNATURE, 7L)),
-                        new Gossiped(1, 2, 3, 4, 5, 6)));
-        board.leave(
+                        new TreeMap<>(Map.of(RejectionReason.BAD_SIGNATURE, 7L)),
+                        new GossipStats(1, 2, 3, 4, 5, 6)));
+        statusRegistry.publish(
                 new StatusRegistry.Reports(
                         new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
-        board.watch("gossip", () -> new Backlog(0, 5));
-        board.faults().say("ipsec", "its daemon does not start");
-        board.changes().planned(0);
-        board.changes().begun();
-        board.changes().held(500_000_000);
-        ledger.note("nft", 3, "why", Instant.EPOCH);
-        probes.counting(Use.PATH, _ -> {}).missed(IpAddress.parse("10.0.0.1"));
+        statusRegistry.registerQueue("gossip", () -> new Backlog(0, 5));
+        statusRegistry.faults().raise("ipsec", "its daemon does not start");
+        statusRegistry.changeLatencies().planned(0);
+        statusRegistry.changeLatencies().passStarted();
+        statusRegistry.changeLatencies().passSucceeded(500_000_000);
+        ledger.add("nft", 3, "why", Instant.EPOCH);
+        probes.counting(Purpose.PATH, _ -> {}).missed(IpAddress.parse("10.0.0.1"));
         writeCertificates();
     }
 
@@ -241,24 +242,24 @@ class NodeMetricsTest {
         var holder = new CertificateAuthority.Holder("test", "node", IpAddress.parse("100.64.0.1"));
         var certificate = authority.issue(holder, keys.ikeKey(), ISSUED, random);
         TlsStores.write(
-                Files.createDirectories(enrolment),
+                Files.createDirectories(enrollmentDir),
                 new TlsIdentity(keys.privateKey(), certificate, authority.certificate()),
                 random);
     }
 
-    private ScrapedText scrape(Drops drops) {
+    private PrometheusScrape scrape(DropCounters drops) {
         var metrics =
                 new NodeMetrics(
-                        board,
+                        statusRegistry,
                         ledger,
                         probes,
                         drops,
-                        new CertificateAges(enrolment),
+                        new CertificateDates(enrollmentDir),
                         () -> new TreeMap<>(Map.of("jvm", Duration.ofMillis(1_500))));
-        return ScrapedText.parse(metrics.text());
+        return PrometheusScrape.parse(metrics.text());
     }
 
-    private static List<String> names(String labels) {
+    private static List<String> labelNames(String labels) {
         return Pattern.compile("(\\w+)=\"")
                 .matcher(labels)
                 .results()

@@ -12,18 +12,20 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /**
- * Exposes this package's parsers for unauthenticated WAN input (STUN and TCP-encapsulated IKE) to the fuzzer.
+ * Exposes this package's parsers for unauthenticated WAN input (STUN and TCP-encapsulated IKE) to
+ * the fuzzer.
  */
 public final class PathParsers {
     private PathParsers() {}
 
     public static void stun(byte[] input) {
-        StunMessage.answer(input, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+        StunMessage.response(input, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
         StunMessage.read(input, new byte[StunMessage.ID_SIZE], IpAddress.parse("127.0.0.1"));
     }
 
     /**
-     * Reads the input as a TCP-encapsulated IKE stream. Always throws, at the latest when the input ends.
+     * Reads the input as a TCP-encapsulated IKE stream. Always throws, at the latest when the input
+     * ends.
      */
     public static void stream(byte[] input) throws IOException {
         try (var socket =
@@ -38,7 +40,7 @@ public final class PathParsers {
                         return OutputStream.nullOutputStream();
                     }
                 }) {
-            var stream = IkeStream.accepted(socket);
+            var stream = IkeTcpStream.accepted(socket);
             while (true) {
                 stream.read();
             }

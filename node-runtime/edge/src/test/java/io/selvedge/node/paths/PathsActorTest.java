@@ -15,8 +15,8 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.OperationLedger;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.IkeProbe;
-import io.selvedge.paths.PeerPath.Way;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.Diff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpsecResource;
@@ -39,10 +39,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the paths actor with in-memory drivers, as a peer's path changes from relayed to direct and back.
+ * Tests the paths actor with in-memory drivers, as a peer's path changes from relayed to direct and
+ * back.
  */
 class PathsActorTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final ActorTestKit kit = ActorTestKit.create();
     private final SmallFabric fabric = new SmallFabric("127.0.83.0/24", 2);
@@ -52,18 +53,16 @@ class PathsActorTest {
     private final MemoryIpsec relay = ipsec(relayNetwork, 1);
     private final MemoryIpsec direct = ipsec(directNetwork, 1);
     private final MemoryDriver<IpResource> routes = new MemoryDriver<>("ip");
-    private final StatusRegistry board = new StatusRegistry();
+    private final StatusRegistry statusRegistry = new StatusRegistry();
     private final OperationLedger ledger = new OperationLedger();
 
     private final AtomicBoolean busy = new AtomicBoolean();
 
-    private final List<NodeInput> told = new CopyOnWriteArrayList<>();
-    private final List<IpAddress> doubted = new CopyOnWriteArrayList<>();
+    private final List<NodeInput> inputs = new CopyOnWriteArrayList<>();
+    private final List<IpAddress> recheckedAddresses = new CopyOnWriteArrayList<>();
 
-    /**
-     * The listeners for probe results, keyed by the TOS value of the probes.
-     */
-    private final Map<Integer, FpingProber.Listener> probers = new ConcurrentHashMap<>();
+    /** The listeners for probe results, keyed by the TOS value of the probes. */
+    private final Map<Integer, FpingProber.Listener> probeListeners = new ConcurrentHashMap<>();
 
     private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
 
@@ -76,24 +75,24 @@ class PathsActorTest {
         actor =
                 kit.spawn(
                         PathsActor.create(
-                                new PathController.Parts(
+                                new PathController.Dependencies(
                                         relay,
                                         direct,
                                         routes,
                                         ledger,
-                                        board.flights(),
-                                        told::add,
+                                        statusRegistry.flightRecorder(),
+                                        inputs::add,
                                         (_, tos, answered) -> {
-                                            probers.put(tos, answered);
-                                            return new SilentProber();
+                                            probeListeners.put(tos, answered);
+                                            return new FakeProber();
                                         },
-                                        (_, _, _) -> new SilentProber(),
-                                        _ -> new SilentKnocker(),
+                                        (_, _, _) -> new FakeProber(),
+                                        _ -> new FakeIkeProber(),
                                         _ -> _ -> {},
                                         InstantSource.system()),
-                                board,
+                                statusRegistry,
                                 busy::get));
-        actor.tell(new PathsActor.Keep(plan));
+        actor.tell(new PathsActor.PlanApplied(plan));
     }
 
     @AfterEach
@@ -102,18 +101,18 @@ class PathsActorTest {
     }
 
     @Test
-    void carriesByRelayAtOnceAndDirectlyOnceProven() {
-        comeToTheDirectPath();
-        assertThat(board.paths().complete()).isTrue();
+    void usesRelayUntilDirectPathIsVerified() {
+        establishDirectPath();
+        assertThat(statusRegistry.paths().complete()).isTrue();
     }
 
-    private void comeToTheDirectPath() {
-        awaitWay(Way.RELAY);
-        await().atMost(PATIENCE).until(() -> standing(direct));
+    private void establishDirectPath() {
+        awaitPath(PathType.RELAY);
+        await().atMost(TIMEOUT).until(() -> hasChildSa(direct));
         assertThat(directRoutes()).isEmpty();
-        answer(IpResource.PROBE_TOS, 2);
-        answer(IpResource.PROBE_TOS, 2);
-        awaitWay(Way.LAN);
+        deliverProbeReply(IpResource.PROBE_TOS, 2);
+        deliverProbeReply(IpResource.PROBE_TOS, 2);
+        awaitPath(PathType.LAN);
         assertThat(directRoutes())
                 .containsExactly(
                         "path 10.244.2.0/24 dev ipsec1 src 10.244.1.1",
@@ -121,64 +120,68 @@ class PathsActorTest {
     }
 
     @Test
-    void onABusyMachineNothingThatHappensIsMissed() {
+    void reachesDirectPathOnOverloadedHost() {
         busy.set(true);
-        comeToTheDirectPath();
+        establishDirectPath();
     }
 
     @Test
-    void leavesAPathThatFallsSilentAndKeepsItsTunnel() {
-        comeToTheDirectPath();
+    void fallsBackToRelayAndKeepsTunnelWhenProbesFail() {
+        establishDirectPath();
         for (int i = 0; i < 12; i++) {
-            Objects.requireNonNull(probers.get(IpResource.PROBE_TOS)).missed(fabric.address(2));
-            answer(0, 0);
+            Objects.requireNonNull(probeListeners.get(IpResource.PROBE_TOS))
+                    .missed(fabric.address(2));
+            deliverProbeReply(0, 0);
         }
-        awaitWay(Way.RELAY);
+        awaitPath(PathType.RELAY);
         assertThat(directRoutes()).isEmpty();
-        assertThat(standing(direct)).isTrue();
+        assertThat(hasChildSa(direct)).isTrue();
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
                 .contains("silent");
-        assertThat(told).containsOnlyOnce(new NodeInput.Detoured(SmallFabric.subject(2)));
+        assertThat(inputs).containsOnlyOnce(new NodeInput.FellBackToRelay(SmallFabric.subject(2)));
     }
 
     @Test
-    void probesAtOnceAPathThatItsOtherEndHasLeft() {
-        comeToTheDirectPath();
-        assertThat(doubted).isEmpty();
-        actor.tell(new PathsActor.DoubtPath(SmallFabric.subject(2)));
-        await().atMost(Duration.ofSeconds(3)).until(() -> doubted.contains(fabric.address(2)));
+    void probesImmediatelyWhenPeerLeavesDirectPath() {
+        establishDirectPath();
+        assertThat(recheckedAddresses).isEmpty();
+        actor.tell(new PathsActor.RecheckPath(SmallFabric.subject(2)));
+        await().atMost(Duration.ofSeconds(3))
+                .until(() -> recheckedAddresses.contains(fabric.address(2)));
     }
 
     @Test
-    void aStartedActorLeavesStandingPathsAlone() {
-        comeToTheDirectPath();
+    void keepsExistingRoutesWhenActorRestarts() {
+        establishDirectPath();
         kit.stop(actor);
         int before = routes.operations();
-        startAgain();
-        awaitWay(Way.LAN);
+        startNewActor();
+        awaitPath(PathType.LAN);
         assertThat(routes.operations()).isEqualTo(before);
     }
 
-    private void startAgain() {
+    private void startNewActor() {
         var parts =
-                new PathController.Parts(
+                new PathController.Dependencies(
                         relay,
                         direct,
                         routes,
                         new OperationLedger(),
-                        board.flights(),
+                        statusRegistry.flightRecorder(),
                         _ -> {},
-                        (_, _, _) -> new SilentProber(),
-                        (_, _, _) -> new SilentProber(),
-                        _ -> new SilentKnocker(),
+                        (_, _, _) -> new FakeProber(),
+                        (_, _, _) -> new FakeProber(),
+                        _ -> new FakeIkeProber(),
                         _ -> _ -> {},
                         InstantSource.system());
-        board.leave(new StatusRegistry.Paths(new TreeMap<>(), false));
-        kit.spawn(PathsActor.create(parts, board, busy::get)).tell(new PathsActor.Keep(plan));
+        statusRegistry.publish(new StatusRegistry.Paths(new TreeMap<>(), false));
+        kit.spawn(PathsActor.create(parts, statusRegistry, busy::get))
+                .tell(new PathsActor.PlanApplied(plan));
     }
 
     /**
-     * Returns the routes of direct paths. Omits the routes to the connector, which exist as long as the connector's tunnel does.
+     * Returns the routes of direct paths. Omits the routes to the connector, which exist as long as
+     * the connector's tunnel does.
      */
     private List<String> directRoutes() {
         return routes.observe().stream()
@@ -186,20 +189,20 @@ class PathsActorTest {
                 .toList();
     }
 
-    private void answer(int tos, int node) {
-        Objects.requireNonNull(probers.get(tos)).answered(fabric.address(node));
+    private void deliverProbeReply(int tos, int node) {
+        Objects.requireNonNull(probeListeners.get(tos)).answered(fabric.address(node));
     }
 
-    private void awaitWay(Way way) {
-        await().atMost(PATIENCE)
+    private void awaitPath(PathType expected) {
+        await().atMost(TIMEOUT)
                 .until(() -> {
-                    var path = board.paths().peers().get("node2");
-                    return path != null && path.way() == way;
+                    var path = statusRegistry.paths().peers().get("node2");
+                    return path != null && path.type() == expected;
                 });
     }
 
-    private static boolean standing(MemoryIpsec ipsec) {
-        return ipsec.associations().stream().anyMatch(one -> !one.children().isEmpty());
+    private static boolean hasChildSa(MemoryIpsec ipsec) {
+        return ipsec.listSas().stream().anyMatch(ikeSa -> !ikeSa.children().isEmpty());
     }
 
     private MemoryIpsec ipsec(MemoryIkeNetwork network, int node) {
@@ -208,33 +211,29 @@ class PathsActorTest {
         return new MemoryIpsec(network.daemon(grant.name()), List.of(grant.ikeKey()));
     }
 
-    private static void load(MemoryIpsec ipsec, SortedMap<String, Planned<IpsecResource>> wanted)
+    private static void load(MemoryIpsec ipsec, SortedMap<String, Planned<IpsecResource>> desired)
             throws IOException {
-        ipsec.apply(Diff.between(ipsec.observe(), wanted));
+        ipsec.apply(Diff.between(ipsec.observe(), desired));
     }
 
-    /**
-     * A prober that sends nothing. The test delivers probe results directly to the listener.
-     */
-    private final class SilentProber implements Prober {
+    /** A prober that sends nothing. The test delivers probe results directly to the listener. */
+    private final class FakeProber implements Prober {
         @Override
         public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked) {}
 
         @Override
-        public void doubt(SortedSet<IpAddress> addresses) {
-            doubted.addAll(addresses);
+        public void probeFast(SortedSet<IpAddress> addresses) {
+            recheckedAddresses.addAll(addresses);
         }
 
         @Override
         public void close() {}
     }
 
-    /**
-     * An IKE prober that never gets a response.
-     */
-    private static final class SilentKnocker implements IkeProber {
+    /** An IKE prober that never gets a response. */
+    private static final class FakeIkeProber implements IkeProber {
         @Override
-        public void knock(IkeProbe door) {}
+        public void probe(IkeEndpoint target) {}
 
         @Override
         public void close() {}

@@ -10,64 +10,64 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ProbeRateTest {
-    private static final long ALERT = ProbeRate.ALERT_MILLIS;
+    private static final long ALERT = ProbeRate.FAST_MODE_MILLIS;
 
     private final AtomicLong now = new AtomicLong(1_000_000);
-    private final AtomicInteger told = new AtomicInteger();
+    private final AtomicInteger notifications = new AtomicInteger();
     private final AtomicBoolean busy = new AtomicBoolean();
-    private final ProbeRate alertness = new ProbeRate(now::get, busy::get);
+    private final ProbeRate probeRate = new ProbeRate(now::get, busy::get);
 
     @Test
-    void anAlertPassesAndIsToldOnce() {
-        alertness.onAlert(told::incrementAndGet);
-        assertThat(alertness.isAlert()).isFalse();
+    void alertNotifiesOnceAndExpires() {
+        probeRate.addListener(notifications::incrementAndGet);
+        assertThat(probeRate.isFast()).isFalse();
 
-        alertness.raise();
-        alertness.raise();
-        assertThat(alertness.isAlert()).isTrue();
-        assertThat(told).hasValue(1);
+        probeRate.startFastMode();
+        probeRate.startFastMode();
+        assertThat(probeRate.isFast()).isTrue();
+        assertThat(notifications).hasValue(1);
 
         now.addAndGet(ALERT);
-        assertThat(alertness.isAlert()).isFalse();
+        assertThat(probeRate.isFast()).isFalse();
     }
 
     @Test
-    void alertsThatFollowEachOtherLastLonger() {
-        alertness.raise();
+    void consecutiveAlertsLastLonger() {
+        probeRate.startFastMode();
         now.addAndGet(ALERT);
-        alertness.raise();
+        probeRate.startFastMode();
         now.addAndGet(2 * ALERT - 1);
-        assertThat(alertness.isAlert()).isTrue();
+        assertThat(probeRate.isFast()).isTrue();
         now.addAndGet(1);
-        assertThat(alertness.isAlert()).isFalse();
+        assertThat(probeRate.isFast()).isFalse();
 
         now.addAndGet(10 * ALERT);
-        alertness.raise();
+        probeRate.startFastMode();
         now.addAndGet(ALERT);
-        assertThat(alertness.isAlert()).isFalse();
+        assertThat(probeRate.isFast()).isFalse();
     }
 
     @Test
-    void onABusyMachineProbesAreFewerAndNoneIsMissing() {
-        alertness.raise();
-        int quick = alertness.periodMillis();
+    void slowsProbesButKeepsProbeCountWhenOverloaded() {
+        probeRate.startFastMode();
+        int quick = probeRate.periodMillis();
         now.addAndGet(10 * ALERT);
 
         busy.set(true);
-        alertness.raise();
-        int slow = alertness.periodMillis();
+        probeRate.startFastMode();
+        int slow = probeRate.periodMillis();
         assertThat(slow).isGreaterThan(4 * quick);
-        now.addAndGet((long) ProbeRate.PROBES * slow - 1);
-        assertThat(alertness.isAlert()).isTrue();
+        now.addAndGet((long) ProbeRate.BURST_PROBES * slow - 1);
+        assertThat(probeRate.isFast()).isTrue();
         now.addAndGet(1);
-        assertThat(alertness.isAlert()).isFalse();
+        assertThat(probeRate.isFast()).isFalse();
     }
 
     @Test
-    void aBusyNodeSendsNoMoreProbesForHavingMorePeers() {
+    void capsTotalProbeRateWhenOverloaded() {
         var busy = new ProbeRate(() -> 0, () -> true);
-        busy.count(30);
-        busy.raise();
+        busy.addAddresses(30);
+        busy.startFastMode();
 
         assertThat(30 * 1_000 / busy.periodMillis()).isEqualTo(25);
     }

@@ -10,12 +10,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SaPollThrottleTest {
     @ParameterizedTest
     @CsvSource({"20, 3000, 3000", "1000, 100, 1000", "2000, 4000, 14000"})
-    void q3_onlyManyTunnelsMakeItWaitAndNeverLong(int standing, long took, long due) {
-        var pace = new SaPollThrottle();
+    void delaysPollOnlyWithManyTunnelsAndCapsDelay(int tunnelCount, long pollMillis, long due) {
+        var throttle = new SaPollThrottle();
 
-        pace.looked(standing, 0, took);
+        throttle.recordPoll(tunnelCount, 0, pollMillis);
 
-        assertThat(pace.isDue(due - 1)).isFalse();
-        assertThat(pace.isDue(due)).isTrue();
+        assertThat(throttle.isDue(due - 1)).isFalse();
+        assertThat(throttle.isDue(due)).isTrue();
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeProbe;
+import io.selvedge.paths.IkeEndpoint;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -23,100 +23,102 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests IKE probes against a socket that replays a response captured from charon. PromisesIT covers a real charon daemon.
+ * Tests IKE probes against a socket that replays a response captured from charon. PromisesIT covers
+ * a real charon daemon.
  */
 class UdpIkeProberTest {
-    private static final int MARKER = 4;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int MARKER_LENGTH = 4;
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /**
-     * The bytes after the initiator SPI in the INVALID_MAJOR_VERSION notification that charon 5.9.8 sends.
+     * The bytes after the initiator SPI in the INVALID_MAJOR_VERSION notification that charon 5.9.8
+     * sends.
      */
-    private static final byte[] ANSWER =
+    private static final byte[] RESPONSE =
             HexFormat.of().parseHex("00000000000000002920222000000000000000240000000800000005");
 
-    private final List<IkeProbe> answered = new CopyOnWriteArrayList<>();
-    private final UdpIkeProber knocker = new UdpIkeProber(answered::add);
+    private final List<IkeEndpoint> answered = new CopyOnWriteArrayList<>();
+    private final UdpIkeProber prober = new UdpIkeProber(answered::add);
     private DatagramSocket daemon;
-    private IkeProbe door;
+    private IkeEndpoint target;
 
     @BeforeEach
     void open() throws IOException {
         daemon = new DatagramSocket(0, InetAddress.getLoopbackAddress());
-        daemon.setSoTimeout((int) PATIENCE.toMillis());
-        door = new IkeProbe(IpAddress.parse("127.0.0.1"), daemon.getLocalPort());
+        daemon.setSoTimeout((int) TIMEOUT.toMillis());
+        target = new IkeEndpoint(IpAddress.parse("127.0.0.1"), daemon.getLocalPort());
     }
 
     @AfterEach
     void close() {
-        knocker.close();
+        prober.close();
         daemon.close();
     }
 
     @Test
-    void knocksInAVersionThatDoesNotExist() throws IOException {
-        knocker.knock(door);
-        var knock = received();
-        assertThat(knock.getLength()).isEqualTo(MARKER + UdpIkeProber.HEADER_LENGTH);
-        var message = ByteBuffer.wrap(knock.getData());
+    void sendsProbeWithUnsupportedIkeVersion() throws IOException {
+        prober.probe(target);
+        var request = receive();
+        assertThat(request.getLength()).isEqualTo(MARKER_LENGTH + UdpIkeProber.HEADER_LENGTH);
+        var message = ByteBuffer.wrap(request.getData());
         assertThat(message.getInt(0)).as("not ESP").isZero();
-        assertThat(message.getLong(MARKER)).as("SPI").isNotZero();
-        assertThat(message.get(MARKER + 17)).as("version").isEqualTo((byte) 0x30);
-        assertThat(message.get(MARKER + 18)).as("exchange").isEqualTo((byte) 34);
+        assertThat(message.getLong(MARKER_LENGTH)).as("SPI").isNotZero();
+        assertThat(message.get(MARKER_LENGTH + 17)).as("version").isEqualTo((byte) 0x30);
+        assertThat(message.get(MARKER_LENGTH + 18)).as("exchange").isEqualTo((byte) 34);
     }
 
     @Test
-    void tellsAnAnswerOnce() throws IOException {
-        knocker.knock(door);
-        var knock = received();
-        answer(knock, spi(knock));
-        answer(knock, spi(knock));
-        knocker.knock(door);
-        var second = received();
-        answer(second, spi(second));
-        await().atMost(PATIENCE).until(() -> answered.size() == 2);
-        assertThat(answered).containsOnly(door);
+    void reportsDuplicateResponseOnce() throws IOException {
+        prober.probe(target);
+        var request = receive();
+        respond(request, spi(request));
+        respond(request, spi(request));
+        prober.probe(target);
+        var second = receive();
+        respond(second, spi(second));
+        await().atMost(TIMEOUT).until(() -> answered.size() == 2);
+        assertThat(answered).containsOnly(target);
     }
 
     @Test
-    void anAnswerThatNobodyAskedForCountsForNothing() throws IOException {
-        knocker.knock(door);
-        var knock = received();
-        answer(knock, spi(knock) + 1);
-        knocker.knock(door);
-        var second = received();
-        answer(second, spi(second));
-        await().atMost(PATIENCE).until(() -> !answered.isEmpty());
+    void ignoresResponseWithUnknownSpi() throws IOException {
+        prober.probe(target);
+        var request = receive();
+        respond(request, spi(request) + 1);
+        prober.probe(target);
+        var second = receive();
+        respond(second, spi(second));
+        await().atMost(TIMEOUT).until(() -> !answered.isEmpty());
         assertThat(answered).hasSize(1);
     }
 
     @Test
-    void aClosedPortIsNoAnswer() throws IOException {
-        var closed = door;
+    void doesNotTreatClosedPortAsResponse() throws IOException {
+        var closed = target;
         daemon.close();
-        knocker.knock(closed);
+        prober.probe(closed);
         open();
-        knocker.knock(door);
-        var knock = received();
-        answer(knock, spi(knock));
-        await().atMost(PATIENCE).until(() -> !answered.isEmpty());
-        assertThat(answered).containsExactly(door);
+        prober.probe(target);
+        var request = receive();
+        respond(request, spi(request));
+        await().atMost(TIMEOUT).until(() -> !answered.isEmpty());
+        assertThat(answered).containsExactly(target);
     }
 
-    private DatagramPacket received() throws SocketTimeoutException, IOException {
+    private DatagramPacket receive() throws SocketTimeoutException, IOException {
         var packet = new DatagramPacket(new byte[100], 100);
         daemon.receive(packet);
         return packet;
     }
 
-    private static long spi(DatagramPacket knock) {
-        return ByteBuffer.wrap(knock.getData()).getLong(MARKER);
+    private static long spi(DatagramPacket request) {
+        return ByteBuffer.wrap(request.getData()).getLong(MARKER_LENGTH);
     }
 
-    private void answer(DatagramPacket knock, long spi) throws IOException {
-        var message = ByteBuffer.allocate(MARKER + 8 + ANSWER.length);
-        message.putLong(MARKER, spi).position(MARKER + 8).put(ANSWER);
+    private void respond(DatagramPacket request, long spi) throws IOException {
+        var message = ByteBuffer.allocate(MARKER_LENGTH + 8 + RESPONSE.length);
+        message.putLong(MARKER_LENGTH, spi).position(MARKER_LENGTH + 8).put(RESPONSE);
         var bytes = Arrays.copyOf(message.array(), message.capacity());
-        daemon.send(new DatagramPacket(bytes, bytes.length, knock.getSocketAddress()));
+        daemon.send(new DatagramPacket(bytes, bytes.length, request.getSocketAddress()));
     }
 }

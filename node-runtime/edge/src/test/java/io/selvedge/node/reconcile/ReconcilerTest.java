@@ -38,16 +38,16 @@ class ReconcilerTest {
     private final Reconciler reconciler =
             new Reconciler(
                     List.of(
-                            ReconcileStage.closing("routes", ip, Plan::ip),
-                            ReconcileStage.closing("filter", nft, Plan::filter),
-                            ReconcileStage.opening("cni", cni, Plan::cni)),
+                            ReconcileStage.protective("routes", ip, Plan::ip),
+                            ReconcileStage.protective("filter", nft, Plan::filter),
+                            ReconcileStage.dependent("cni", cni, Plan::cni)),
                     ledger,
                     faults,
                     heartbeats,
                     InstantSource.fixed(Instant.EPOCH));
 
     @Test
-    void bringsTheMachineToThePlanAndThenDoesNothing() throws IOException {
+    void appliesPlanAndThenDoesNothing() throws IOException {
         reconciler.reconcile(plan, false);
         assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
         assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
@@ -60,7 +60,7 @@ class ReconcilerTest {
     }
 
     @Test
-    void noConflistBeforeRoutesAndFilterStand() throws IOException {
+    void writesConflistOnlyAfterRoutesAndFilter() throws IOException {
         nft.failNext(1);
         assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
         assertThat(ip.observe()).isNotEmpty();
@@ -71,52 +71,52 @@ class ReconcilerTest {
     }
 
     @Test
-    void theFilterClosesAlsoWhileRoutesFail() {
+    void appliesFilterEvenWhenRoutesFail() {
         ip.failNext(1);
         assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
         assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
         assertThat(cni.observe()).isEmpty();
-        assertThat(faults.standing()).containsOnlyKeys("routes");
+        assertThat(faults.active()).containsOnlyKeys("routes");
     }
 
     @Test
-    void aFaultOfWhatOpensIsThatPartsAlone() throws IOException {
+    void failureOfOpeningStageDoesNotBlockOtherStages() throws IOException {
         var broken = new MemoryDriver<Conflist>("cni");
         broken.failNext(1);
         var both =
                 new Reconciler(
                         List.of(
-                                ReconcileStage.opening("broken", broken, Plan::cni),
-                                ReconcileStage.opening(
+                                ReconcileStage.dependent("broken", broken, Plan::cni),
+                                ReconcileStage.dependent(
                                         "bug",
                                         cni,
                                         _ -> {
                                             throw new IllegalStateException("planted");
                                         }),
-                                ReconcileStage.opening("cni", cni, Plan::cni)),
+                                ReconcileStage.dependent("cni", cni, Plan::cni)),
                         ledger,
                         faults,
                         heartbeats,
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(both.reconcile(plan, false)).isFalse();
         assertThat(cni.observe()).isNotEmpty();
-        assertThat(faults.standing()).containsOnlyKeys("broken", "bug");
+        assertThat(faults.active()).containsOnlyKeys("broken", "bug");
     }
 
     @Test
-    void aPartThatDoesNotReturnIsMissed() throws IOException {
+    void hungStageMissesHeartbeat() throws IOException {
         var minute = Duration.ofMinutes(1);
         var hanging =
                 new Reconciler(
                         List.of(
-                                ReconcileStage.opening(
+                                ReconcileStage.dependent(
                                         "hanging",
                                         cni,
-                                        wanted -> {
+                                        desired -> {
                                             nanos.addAndGet(2 * minute.toNanos());
-                                            assertThat(heartbeats.silentFor(minute))
+                                            assertThat(heartbeats.overdue(minute))
                                                     .containsOnlyKeys("machine");
-                                            return wanted.cni();
+                                            return desired.cni();
                                         })),
                         ledger,
                         faults,
@@ -124,11 +124,11 @@ class ReconcilerTest {
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(hanging.reconcile(plan, false)).isTrue();
         nanos.addAndGet(2 * minute.toNanos());
-        assertThat(heartbeats.silentFor(minute)).isEmpty();
+        assertThat(heartbeats.overdue(minute)).isEmpty();
     }
 
     @Test
-    void whatSomebodyTookAwayComesBackAsDrift() throws IOException {
+    void restoresRemovedResourceAndRecordsDrift() throws IOException {
         reconciler.reconcile(plan, false);
         ip.drift("unreachable 10.244.0.0/16");
         reconciler.reconcile(plan, true);

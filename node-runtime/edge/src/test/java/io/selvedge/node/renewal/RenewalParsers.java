@@ -4,13 +4,11 @@ package io.selvedge.node.renewal;
 
 import java.util.Set;
 
-/**
- * Exposes the parser for renewal messages to the fuzzer.
- */
+/** Exposes the parser for renewal messages to the fuzzer. */
 public final class RenewalParsers {
     private RenewalParsers() {}
 
     public static void read(String line) {
-        Renewal.read(line, _ -> true, Set::of);
+        CertificateRenewal.read(line, _ -> true, Set::of);
     }
 }

@@ -9,29 +9,30 @@ import org.junit.jupiter.api.Test;
 
 class AddressScanScheduleTest {
     private final AtomicLong changes = new AtomicLong();
-    private final AddressScanSchedule looks = new AddressScanSchedule(changes::get);
+    private final AddressScanSchedule schedule = new AddressScanSchedule(changes::get);
 
     @Test
-    void isDueAtFirstAndAfterChangesAndFailures() {
-        assertThat(looks.isDue()).isTrue();
-        assertThat(looks.isDue()).isFalse();
+    void isDueInitiallyAndAfterChangesAndFailures() {
+        assertThat(schedule.isDue()).isTrue();
+        assertThat(schedule.isDue()).isFalse();
         changes.incrementAndGet();
-        assertThat(looks.isDue()).isTrue();
-        assertThat(looks.isDue()).isFalse();
-        looks.failed();
-        assertThat(looks.isDue()).isTrue();
+        assertThat(schedule.isDue()).isTrue();
+        assertThat(schedule.isDue()).isFalse();
+        schedule.failed();
+        assertThat(schedule.isDue()).isTrue();
     }
 
     /**
-     * A periodic scan is needed because the kernel or the kernel monitor may fail to report a change.
+     * A periodic scan is needed because the kernel or the kernel monitor may fail to report a
+     * change.
      */
     @Test
-    void isDueNowAndThenWhoeverTells() {
-        looks.isDue();
-        for (int i = 0; i < AddressScanSchedule.RESTS; i++) {
-            assertThat(looks.isDue()).isFalse();
+    void isDuePeriodicallyWithoutChanges() {
+        schedule.isDue();
+        for (int i = 0; i < AddressScanSchedule.MAX_SKIPS; i++) {
+            assertThat(schedule.isDue()).isFalse();
         }
-        assertThat(looks.isDue()).isTrue();
-        assertThat(looks.isDue()).isFalse();
+        assertThat(schedule.isDue()).isTrue();
+        assertThat(schedule.isDue()).isFalse();
     }
 }

@@ -17,39 +17,38 @@ class GossipSocketTest {
     private static final IpAddress OWN = IpAddress.parse("127.0.79.1");
     private static final Bytes HELLO = Bytes.of(new byte[] {1, 2, 3});
 
-    /**
-     * The JDK closes a channel when a thread is interrupted while it sends on that channel.
-     */
+    /** The JDK closes a channel when a thread is interrupted while it sends on that channel. */
     @Test
-    void whoIsInterruptedMakesNobodyDeaf() throws IOException {
-        var heard = new LinkedBlockingQueue<Bytes>();
+    void keepsReceivingAfterSenderIsInterrupted() throws IOException {
+        var received = new LinkedBlockingQueue<Bytes>();
         try (var socket =
                 GossipSocket.open(
-                        OWN, 46_311, "test-gossip", (_, it) -> heard.add(it), new Faults())) {
+                        OWN, 46_311, "test-gossip", (_, it) -> received.add(it), new Faults())) {
             Thread.currentThread().interrupt();
             socket.send(OWN, HELLO);
             assertThat(Thread.interrupted()).isTrue();
             await().until(() -> {
                 socket.send(OWN, HELLO);
-                return heard.contains(HELLO);
+                return received.contains(HELLO);
             });
         }
     }
 
     @Test
-    void p8_aPortThatIsTakenIsSaidAndBoundOnceItIsFree() throws IOException {
-        var heard = new LinkedBlockingQueue<Bytes>();
+    void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
+        var received = new LinkedBlockingQueue<Bytes>();
         var faults = new Faults();
-        var thief = new DatagramSocket(46_312, OWN.toInetAddress());
+        var conflictingSocket = new DatagramSocket(46_312, OWN.toInetAddress());
         try (var socket =
-                GossipSocket.open(OWN, 46_312, "test-gossip", (_, it) -> heard.add(it), faults)) {
-            try (thief) {
-                assertThat(faults.standing().get("test-gossip")).contains("UDP port 46312");
+                GossipSocket.open(
+                        OWN, 46_312, "test-gossip", (_, it) -> received.add(it), faults)) {
+            try (conflictingSocket) {
+                assertThat(faults.active().get("test-gossip")).contains("UDP port 46312");
             }
 
             await().until(() -> {
                 socket.send(OWN, HELLO);
-                return heard.contains(HELLO) && faults.standing().isEmpty();
+                return received.contains(HELLO) && faults.active().isEmpty();
             });
         }
     }

@@ -10,7 +10,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a flood of messages can neither exhaust the heap nor use up the mailbox quota of other senders.
+ * Tests that a flood of messages can neither exhaust the heap nor use up the mailbox quota of other
+ * senders.
  */
 class MailboxQuotaTest {
     private static final int SIZE = 1_200;
@@ -18,66 +19,68 @@ class MailboxQuotaTest {
     private final MailboxQuota<Integer> inbox = new MailboxQuota<>();
 
     @Test
-    void whoFloodsLeavesRoomForOthers() {
-        int entered = flood(1, 10_000);
-        assertThat(entered).isPositive().isLessThan(FloodLimits.MAX_SENDER_MAILBOX_BYTES / SIZE);
-        assertThat(inbox.takeOverrun()).isEqualTo(10_000 - entered);
+    void floodingSenderLeavesRoomForOthers() {
+        int accepted = flood(1, 10_000);
+        assertThat(accepted).isPositive().isLessThan(FloodLimits.MAX_SENDER_MAILBOX_BYTES / SIZE);
+        assertThat(inbox.takeOverrun()).isEqualTo(10_000 - accepted);
         assertThat(inbox.takeOverrun()).isZero();
-        assertThat(inbox.backlog()).isEqualTo(new Backlog(entered, 10_000 - entered));
-        assertThat(inbox.enter(2, SIZE)).isTrue();
+        assertThat(inbox.backlog()).isEqualTo(new Backlog(accepted, 10_000 - accepted));
+        assertThat(inbox.tryAcquire(2, SIZE)).isTrue();
     }
 
     @Test
-    void allTogetherAreBounded() {
-        int entered = 0;
+    void limitsTotalSizeAcrossSenders() {
+        int accepted = 0;
         for (int sender = 0; sender < 1_000; sender++) {
-            entered += flood(sender, 1_000);
+            accepted += flood(sender, 1_000);
         }
-        assertThat(entered * SIZE)
+        assertThat(accepted * SIZE)
                 .isLessThan(FloodLimits.MAX_MAILBOX_BYTES)
                 .isGreaterThan(FloodLimits.MAX_MAILBOX_BYTES / 2);
     }
 
     @Test
-    void whatWasLookedAtMakesRoomAgain() {
-        int entered = flood(1, 10_000);
-        for (int i = 0; i < entered; i++) {
-            inbox.leave(1, SIZE);
+    void releasesQuotaWhenMessageIsProcessed() {
+        int accepted = flood(1, 10_000);
+        for (int i = 0; i < accepted; i++) {
+            inbox.release(1, SIZE);
         }
         assertThat(inbox.backlog().length()).isZero();
-        assertThat(flood(1, 10_000)).isEqualTo(entered);
+        assertThat(flood(1, 10_000)).isEqualTo(accepted);
     }
 
     @Test
-    void emptyMessagesAreNotFree() {
-        int entered = 0;
-        while (entered < 10_000 && inbox.enter(1, 0)) {
-            entered++;
+    void chargesQuotaForEmptyMessages() {
+        int accepted = 0;
+        while (accepted < 10_000 && inbox.tryAcquire(1, 0)) {
+            accepted++;
         }
-        assertThat(entered).isLessThan(2_000);
+        assertThat(accepted).isLessThan(2_000);
     }
 
     private int flood(int sender, int messages) {
-        int entered = 0;
+        int accepted = 0;
         for (int i = 0; i < messages; i++) {
-            entered += inbox.enter(sender, SIZE) ? 1 : 0;
+            accepted += inbox.tryAcquire(sender, SIZE) ? 1 : 0;
         }
-        return entered;
+        return accepted;
     }
 
     @Test
-    void whoIsBehindEndsConversationsBeforeItBeginsOthers() {
-        var behind = new MailboxQuota<String>();
+    void shedsNewExchangesBeforeOngoingOnesWhenBacklogged() {
+        var overloaded = new MailboxQuota<String>();
         var second = Duration.ofSeconds(1);
-        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> true)).as("the backlog is short").isFalse();
+        assertThat(overloaded.isTooLate(Duration.ofMinutes(1), () -> true))
+                .as("the backlog is short")
+                .isFalse();
         for (int i = 0; i < 20; i++) {
-            behind.enter("edge" + i, 100);
+            overloaded.tryAcquire("edge" + i, 100);
         }
 
-        assertThat(behind.isTooLate(Duration.ZERO, () -> true)).isFalse();
-        assertThat(behind.isTooLate(second, () -> false)).isFalse();
-        assertThat(behind.isTooLate(second, () -> true)).isTrue();
-        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> false)).isTrue();
-        assertThat(behind.takeOverrun()).isEqualTo(2);
+        assertThat(overloaded.isTooLate(Duration.ZERO, () -> true)).isFalse();
+        assertThat(overloaded.isTooLate(second, () -> false)).isFalse();
+        assertThat(overloaded.isTooLate(second, () -> true)).isTrue();
+        assertThat(overloaded.isTooLate(Duration.ofMinutes(1), () -> false)).isTrue();
+        assertThat(overloaded.takeOverrun()).isEqualTo(2);
     }
 }

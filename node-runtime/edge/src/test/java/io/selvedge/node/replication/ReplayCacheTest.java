@@ -9,20 +9,21 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the detection of replayed LAN announcements, which must not use up a legitimate sender's quota.
+ * Tests the detection of replayed LAN announcements, which must not use up a legitimate sender's
+ * quota.
  */
 class ReplayCacheTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
-    private static final Bytes SAID = Bytes.ofHex("01");
+    private static final Bytes ANNOUNCEMENT = Bytes.ofHex("01");
 
     @Test
-    void theSameIsTakenAgainOnlyAfterAWhile() {
-        var echoes = new ReplayCache();
-        assertThat(echoes.hold(SAID, NOW)).isFalse();
-        echoes.add(SAID, NOW);
+    void acceptsDuplicateOnlyAfterExpiry() {
+        var cache = new ReplayCache();
+        assertThat(cache.contains(ANNOUNCEMENT, NOW)).isFalse();
+        cache.add(ANNOUNCEMENT, NOW);
 
-        assertThat(echoes.hold(SAID, NOW.plusSeconds(1))).isTrue();
-        assertThat(echoes.hold(Bytes.ofHex("02"), NOW)).as("a different announcement").isFalse();
-        assertThat(echoes.hold(SAID, NOW.plus(ReplayCache.LATELY))).isFalse();
+        assertThat(cache.contains(ANNOUNCEMENT, NOW.plusSeconds(1))).isTrue();
+        assertThat(cache.contains(Bytes.ofHex("02"), NOW)).as("a different announcement").isFalse();
+        assertThat(cache.contains(ANNOUNCEMENT, NOW.plus(ReplayCache.TTL))).isFalse();
     }
 }

@@ -10,9 +10,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class UnderlayAddressesTest {
-    /**
-     * The content of {@code /proc/net/route} on a little-endian host.
-     */
+    /** The content of {@code /proc/net/route} on a little-endian host. */
     private static final List<String> ROUTES =
             List.of(
                     "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\tMTU",
@@ -25,13 +23,13 @@ class UnderlayAddressesTest {
                     "*\t0000F40A\t00000000\t0200\t0\t0\t-10000\t0000FFFF\t0");
 
     @Test
-    void aVpnIsOfTheHostsNetworkAndWhatIsUnreachableIsNot() {
+    void includesVpnPrefixesAndExcludesUnreachableRoutes() {
         assertThat(UnderlayAddresses.onLink(ROUTES, Set.of("cni0")))
                 .containsExactly(Cidr.parse("10.8.0.0/16"), Cidr.parse("10.99.1.0/24"));
     }
 
     @Test
-    void likewiseOfIpv6() {
+    void includesVpnPrefixesAndExcludesUnreachableRoutesForIpv6() {
         var none = " 00000000000000000000000000000000";
         var router = " fe800000000000000000000000000001";
         var routes =

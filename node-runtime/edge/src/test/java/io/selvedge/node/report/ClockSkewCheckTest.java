@@ -11,41 +11,40 @@ import org.junit.jupiter.api.Test;
 
 class ClockSkewCheckTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
-    private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration ONE_HOUR = Duration.ofHours(1);
 
-    /**
-     * The monotonic clock reads 1000 ms at noon.
-     */
-    private final ClockSkewCheck time = new ClockSkewCheck(hlc(NOON), 1_000);
+    /** The monotonic clock reads 1000 ms at noon. */
+    private final ClockSkewCheck check = new ClockSkewCheck(hlc(NOON), 1_000);
 
     @Test
-    void aMachineThatWakesIn1970IsToldSoWithoutTheCloud() {
-        assertThat(time.fault(Instant.EPOCH, 1_000))
+    void detectsClockResetTo1970WithoutCloud() {
+        assertThat(check.fault(Instant.EPOCH, 1_000))
                 .startsWith(
                         "this machine's clock said 1970-01-01T00:00:00Z when the fabric's time was 2026-03-01T12:00:00Z");
-        assertThat(time.fault(NOON.plusSeconds(60), 61_000)).as("after the clock is corrected").isNull();
+        assertThat(check.fault(NOON.plusSeconds(60), 61_000))
+                .as("after the clock is corrected")
+                .isNull();
     }
 
     @Test
-    void howLongItWasOffOnlyTheCloudKnows() {
-        assertThat(time.fault(NOON.plus(HOUR), 1_000)).isNull();
-        time.told(hlc(NOON), 1_000);
-        assertThat(time.fault(NOON.plus(HOUR), 1_000)).contains("said 2026-03-01T13:00:00Z when");
-        time.told(hlc(NOON.plus(HOUR)), 2_000);
-        assertThat(time.fault(NOON.plus(HOUR), 2_000)).isNull();
+    void detectsClockAheadOnlyAfterCloudSendsTime() {
+        assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000)).isNull();
+        check.onCloudTime(hlc(NOON), 1_000);
+        assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000))
+                .contains("said 2026-03-01T13:00:00Z when");
+        check.onCloudTime(hlc(NOON.plus(ONE_HOUR)), 2_000);
+        assertThat(check.fault(NOON.plus(ONE_HOUR), 2_000)).isNull();
     }
 
-    /**
-     * The fault text must not change, because every change would produce a new report.
-     */
+    /** The fault text must not change, because every change would produce a new report. */
     @Test
-    void itSaysTheSameUntilTheClockIsSet() {
-        time.told(hlc(NOON), 1_000);
-        var said = time.fault(NOON.minus(HOUR), 1_000);
-        assertThat(time.fault(NOON.minus(HOUR).plusSeconds(90), 91_001))
+    void keepsFaultTextStableUntilClockIsStepped() {
+        check.onCloudTime(hlc(NOON), 1_000);
+        var message = check.fault(NOON.minus(ONE_HOUR), 1_000);
+        assertThat(check.fault(NOON.minus(ONE_HOUR).plusSeconds(90), 91_001))
                 .isNotNull()
-                .isEqualTo(said);
-        assertThat(time.fault(NOON.plus(HOUR), 1_000)).isNotEqualTo(said);
+                .isEqualTo(message);
+        assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000)).isNotEqualTo(message);
     }
 
     private static Hlc hlc(Instant instant) {

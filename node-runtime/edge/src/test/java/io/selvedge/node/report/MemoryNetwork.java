@@ -12,15 +12,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * An in-memory network of {@link Transport}s within one process. Datagrams that match a given predicate are dropped.
+ * An in-memory network of {@link Transport}s within one process. Datagrams that match a given
+ * predicate are dropped.
  */
 public final class MemoryNetwork implements Transport.Opener {
     private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
             new ConcurrentHashMap<>();
-    private final Predicate<Bytes> lost;
+    private final Predicate<Bytes> shouldDrop;
 
-    public MemoryNetwork(Predicate<Bytes> lost) {
-        this.lost = lost;
+    public MemoryNetwork(Predicate<Bytes> shouldDrop) {
+        this.shouldDrop = shouldDrop;
     }
 
     @Override
@@ -33,7 +34,7 @@ public final class MemoryNetwork implements Transport.Opener {
             @Override
             public void send(IpAddress to, Bytes datagram) {
                 var listener = listening.get(to);
-                if (listener != null && open.get() && !lost.test(datagram)) {
+                if (listener != null && open.get() && !shouldDrop.test(datagram)) {
                     // Deliver one datagram at a time, as a socket's single listener thread would.
                     synchronized (listener) {
                         listener.accept(own, datagram);

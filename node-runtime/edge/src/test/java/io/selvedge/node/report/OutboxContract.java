@@ -15,10 +15,11 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
 /**
- * Contract tests for report delivery: no report is journaled twice, and every lost report is covered by a reported gap, despite network, process and disk failures.
+ * Contract tests for report delivery: no report is journaled twice, and every lost report is
+ * covered by a reported gap, despite network, process and disk failures.
  */
 public abstract class OutboxContract {
-    private static final OutboxSettings LARGE =
+    private static final OutboxSettings LARGE_OUTBOX =
             new OutboxSettings(
                     1 << 20,
                     300,
@@ -26,142 +27,141 @@ public abstract class OutboxContract {
                     Duration.ofMillis(500),
                     Duration.ofSeconds(4),
                     RateClass.AUTHORITY);
-    private static final OutboxSettings SMALL =
+    private static final OutboxSettings SMALL_OUTBOX =
             new OutboxSettings(
                     6_000, 300, 4, Duration.ofMillis(500), Duration.ofSeconds(4), RateClass.EDGE);
 
-    private static final int TICKS_AN_HOUR = 36_000;
+    private static final int TICKS_PER_HOUR = 36_000;
 
-    /**
-     * Returns a new, empty destination for the reports of one simulation run.
-     */
-    protected abstract ReportLedger ledger(long seed);
+    /** Returns a new, empty destination for the reports of one simulation run. */
+    protected abstract InspectableReportSink newSink(long seed);
 
     @Property(tries = 80)
-    void everyReportArrivesOnceOverALossyNetwork(@ForAll long seed) throws IOException {
-        var world = new ReportWorld(seed, LARGE, 0.2, ledger(seed));
-        world.start();
+    void deliversEveryReportOnceOverLossyNetwork(@ForAll long seed) throws IOException {
+        var harness = new OutboxHarness(seed, LARGE_OUTBOX, 0.2, newSink(seed));
+        harness.start();
         for (int i = 0; i < 200; i++) {
-            world.report();
-            world.tick();
+            harness.report();
+            harness.tick();
         }
-        world.settle();
-        world.check();
-        assertThat(world.journaled()).isEqualTo(world.made());
+        harness.settle();
+        harness.verifyJournal();
+        assertThat(harness.journaled()).isEqualTo(harness.created());
     }
 
     @Property(tries = 150)
-    void powerThatFailsAtAnyWriteLosesNothingThatWasOnDisk(@ForAll long seed) throws IOException {
-        var world = new ReportWorld(seed, LARGE, 0.2, ledger(seed));
-        var random = world.random();
-        for (int life = 0; life < 12; life++) {
-            world.disk().cutPowerAfter(random.nextInt(1, 40));
-            run(world, random.nextInt(60));
+    void powerLossAtAnyWriteLosesNoDurableReport(@ForAll long seed) throws IOException {
+        var harness = new OutboxHarness(seed, LARGE_OUTBOX, 0.2, newSink(seed));
+        var random = harness.random();
+        for (int incarnation = 0; incarnation < 12; incarnation++) {
+            harness.disk().cutPowerAfter(random.nextInt(1, 40));
+            run(harness, random.nextInt(60));
             if (random.nextBoolean()) {
-                world.losePower();
+                harness.losePower();
             } else {
-                world.kill();
+                harness.kill();
             }
         }
-        world.settle();
-        assertThat(world.check()).isZero();
-        assertThat(world.inGaps(Gap.Why.NO_ROOM)).isZero();
+        harness.settle();
+        assertThat(harness.verifyJournal()).isZero();
+        assertThat(harness.inGaps(Gap.Why.NO_ROOM)).isZero();
     }
 
     @Property(tries = 100)
-    void aDiskThatIsFullOrFailsMakesReportsWaitOrAGap(@ForAll long seed) throws IOException {
-        var world = new ReportWorld(seed, SMALL, 0.2, ledger(seed));
-        var random = world.random();
-        for (int life = 0; life < 8; life++) {
-            world.disk().holdAtMost(random.nextInt(200, 12_000));
-            world.disk().failForces(random.nextInt(1, 30), random.nextInt(1, 10));
-            run(world, random.nextInt(120));
-            world.disk().holdAtMost(Long.MAX_VALUE);
+    void fullOrFailingDiskDelaysReportsOrRecordsGap(@ForAll long seed) throws IOException {
+        var harness = new OutboxHarness(seed, SMALL_OUTBOX, 0.2, newSink(seed));
+        var random = harness.random();
+        for (int incarnation = 0; incarnation < 8; incarnation++) {
+            harness.disk().setCapacity(random.nextInt(200, 12_000));
+            harness.disk().failForces(random.nextInt(1, 30), random.nextInt(1, 10));
+            run(harness, random.nextInt(120));
+            harness.disk().setCapacity(Long.MAX_VALUE);
             if (random.nextBoolean()) {
-                world.losePower();
+                harness.losePower();
             }
         }
-        world.settle();
-        assertThat(world.check()).isLessThanOrEqualTo(world.inGaps(Gap.Why.NO_ROOM));
+        harness.settle();
+        assertThat(harness.verifyJournal()).isLessThanOrEqualTo(harness.inGaps(Gap.Why.NO_ROOM));
     }
 
     @Property(tries = 150)
-    void whateverHappensNothingIsTwiceAndNothingIsMissingWithoutAGap(@ForAll long seed)
-            throws IOException {
-        var world = new ReportWorld(seed, SMALL, 0.3, ledger(seed));
-        var random = world.random();
-        for (int life = 0; life < 15; life++) {
+    void randomFaultsCauseNoDuplicateAndNoUnreportedLoss(@ForAll long seed) throws IOException {
+        var harness = new OutboxHarness(seed, SMALL_OUTBOX, 0.3, newSink(seed));
+        var random = harness.random();
+        for (int incarnation = 0; incarnation < 15; incarnation++) {
             if (random.nextInt(3) == 0) {
-                world.disk().cutPowerAfter(random.nextInt(1, 40));
+                harness.disk().cutPowerAfter(random.nextInt(1, 40));
             }
-            run(world, random.nextInt(80));
+            run(harness, random.nextInt(80));
             switch (random.nextInt(6)) {
-                case 0 -> world.loseDisk();
-                case 1 -> world.rot();
-                case 2 -> world.jump();
-                case 3 -> world.kill();
-                default -> world.losePower();
+                case 0 -> harness.loseDisk();
+                case 1 -> harness.corruptOutboxFile();
+                case 2 -> harness.stepClock();
+                case 3 -> harness.kill();
+                default -> harness.losePower();
             }
         }
-        world.settle();
-        world.check();
+        harness.settle();
+        harness.verifyJournal();
     }
 
     @Test
-    void aLongCutCostsTelemetryFirstAndIsReported() throws IOException {
-        var world = new ReportWorld(7, SMALL, 1, ledger(7));
-        world.start();
+    void longPartitionDropsReportsAndRecordsGap() throws IOException {
+        var harness = new OutboxHarness(7, SMALL_OUTBOX, 1, newSink(7));
+        harness.start();
         for (int i = 0; i < 400; i++) {
-            world.report();
-            world.tick();
+            harness.report();
+            harness.tick();
         }
-        assertThat(world.disk().size()).isLessThan(2L * SMALL.bytesMax());
-        assertThat(world.journaled()).isZero();
-        world.heal();
-        world.settle();
-        assertThat(world.check()).isEqualTo(world.inGaps(Gap.Why.NO_ROOM));
-        assertThat(world.inGaps(Gap.Why.NO_ROOM)).isBetween(100L, 399L);
+        assertThat(harness.disk().size()).isLessThan(2L * SMALL_OUTBOX.bytesMax());
+        assertThat(harness.journaled()).isZero();
+        harness.heal();
+        harness.settle();
+        assertThat(harness.verifyJournal()).isEqualTo(harness.inGaps(Gap.Why.NO_ROOM));
+        assertThat(harness.inGaps(Gap.Why.NO_ROOM)).isBetween(100L, 399L);
     }
 
     /**
-     * Simulates one hour of virtual time, with a report every 2 seconds and a power loss every 15 minutes.
+     * Simulates one hour of virtual time, with a report every 2 seconds and a power loss every 15
+     * minutes.
      */
     @Test
-    void anHourWithoutTheAuthorityIsToldWhole() throws IOException {
-        var world = new ReportWorld(11, OutboxSettings.DEFAULT, 1, ledger(11));
-        for (int tick = 0; tick < TICKS_AN_HOUR; tick++) {
-            world.start();
+    void deliversAllReportsAfterOneHourPartition() throws IOException {
+        var harness = new OutboxHarness(11, OutboxSettings.DEFAULT, 1, newSink(11));
+        for (int tick = 0; tick < TICKS_PER_HOUR; tick++) {
+            harness.start();
             if (tick % 20 == 0) {
-                world.report();
+                harness.report();
             }
-            world.tick();
-            if (tick % (TICKS_AN_HOUR / 4) == TICKS_AN_HOUR / 8) {
-                world.losePower();
+            harness.tick();
+            if (tick % (TICKS_PER_HOUR / 4) == TICKS_PER_HOUR / 8) {
+                harness.losePower();
             }
         }
-        assertThat(world.journaled()).isZero();
-        world.heal();
-        world.settle();
-        assertThat(world.check()).as("reports lost in gaps").isZero();
-        assertThat(world.journaled()).isEqualTo(world.made()).isEqualTo(1_800);
+        assertThat(harness.journaled()).isZero();
+        harness.heal();
+        harness.settle();
+        assertThat(harness.verifyJournal()).as("reports lost in gaps").isZero();
+        assertThat(harness.journaled()).isEqualTo(harness.created()).isEqualTo(1_800);
     }
 
     /**
-     * Runs the given number of ticks and creates reports at random. Returns early if the power fails.
+     * Runs the given number of ticks and creates reports at random. Returns early if the power
+     * fails.
      */
-    private static void run(ReportWorld world, int ticks) throws IOException {
+    private static void run(OutboxHarness harness, int ticks) throws IOException {
         try {
-            world.start();
+            harness.start();
             for (int i = 0; i < ticks; i++) {
-                if (world.random().nextInt(3) > 0) {
-                    world.report();
+                if (harness.random().nextInt(3) > 0) {
+                    harness.report();
                 }
-                world.tick();
+                harness.tick();
             }
-        } catch (MemoryDisk.PowerCut thatIsTheTest) {
-            world.losePower();
-        } catch (IOException noRoomForTheStart) {
-            world.kill();
+        } catch (MemoryDisk.PowerCut expected) {
+            harness.losePower();
+        } catch (IOException diskFull) {
+            harness.kill();
         }
     }
 }

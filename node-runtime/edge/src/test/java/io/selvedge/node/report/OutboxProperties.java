@@ -2,12 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-/**
- * Runs the outbox contract against an in-memory sink that never fails.
- */
+/** Runs the outbox contract against an in-memory sink that never fails. */
 class OutboxProperties extends OutboxContract {
     @Override
-    protected ReportLedger ledger(long seed) {
-        return ReportLedger.ofMemory();
+    protected InspectableReportSink newSink(long seed) {
+        return InspectableReportSink.ofMemory();
     }
 }

@@ -16,36 +16,36 @@ class ReportQueueTest {
     private static final Report TELEMETRY = new Report.RecordRefused("a", 1, Cause.of("why"));
 
     @Test
-    void givesWhatCameInOnce() {
-        var intake = new ReportQueue(10);
-        intake.offer(List.of(DECISION, TELEMETRY));
-        assertThat(intake.take().reports()).containsExactly(DECISION, TELEMETRY);
-        assertThat(intake.take().reports()).isEmpty();
+    void returnsEachReportOnce() {
+        var queue = new ReportQueue(10);
+        queue.offer(List.of(DECISION, TELEMETRY));
+        assertThat(queue.drain().reports()).containsExactly(DECISION, TELEMETRY);
+        assertThat(queue.drain().reports()).isEmpty();
     }
 
     @Test
-    void countsWhatFindsNoRoomTelemetryFirst() {
-        var intake = new ReportQueue(10);
-        IntStream.range(0, 20).forEach(_ -> intake.offer(TELEMETRY));
-        IntStream.range(0, 7).forEach(_ -> intake.offer(DECISION));
-        assertThat(intake.backlog()).isEqualTo(new Backlog(10, 17));
-        var taken = intake.take();
+    void dropsTelemetryFirstAndCountsDrops() {
+        var queue = new ReportQueue(10);
+        IntStream.range(0, 20).forEach(_ -> queue.offer(TELEMETRY));
+        IntStream.range(0, 7).forEach(_ -> queue.offer(DECISION));
+        assertThat(queue.backlog()).isEqualTo(new Backlog(10, 17));
+        var taken = queue.drain();
         assertThat(taken.reports()).hasSize(10).filteredOn(DECISION::equals).hasSize(5);
         assertThat(taken.dropped()).isEqualTo(17);
-        assertThat(intake.take().dropped()).isZero();
-        assertThat(intake.backlog()).isEqualTo(new Backlog(0, 17));
+        assertThat(queue.drain().dropped()).isZero();
+        assertThat(queue.backlog()).isEqualTo(new Backlog(0, 17));
     }
 
     @Test
-    void aFloodOfRefusalsIsAFewReports() {
-        var refusals = new Refusals();
+    void aggregatesManyRejectionsIntoFewReports() {
+        var rejections = new RejectionCounter();
         for (int i = 0; i < 1_000; i++) {
-            refusals.note("10.0.0." + i % 50, "its signature does not hold");
+            rejections.count("10.0.0." + i % 50, "its signature does not hold");
         }
-        var reports = refusals.take();
+        var reports = rejections.take();
         assertThat(reports).hasSize(33);
         assertThat(reports.stream().mapToInt(each -> ((Report.RecordRefused) each).times()).sum())
                 .isEqualTo(1_000);
-        assertThat(refusals.take()).isEmpty();
+        assertThat(rejections.take()).isEmpty();
     }
 }

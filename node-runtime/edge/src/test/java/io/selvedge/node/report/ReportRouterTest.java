@@ -20,11 +20,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the report router authenticates and rate-limits a sender before it delivers the sender's messages.
+ * Tests that the report router authenticates and rate-limits a sender before it delivers the
+ * sender's messages.
  */
 class ReportRouterTest {
     private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3, 3);
-    private final List<ReportMessage> heard = new ArrayList<>();
+    private final List<ReportMessage> received = new ArrayList<>();
     private final ReportRouter.Receiver receiver =
             new ReportRouter.Receiver() {
                 @Override
@@ -32,79 +33,77 @@ class ReportRouterTest {
                         ReportRouter.Sender from,
                         ReportMessage.FromGateway message,
                         Runnable done) {
-                    heard.add(message);
+                    received.add(message);
                 }
 
                 @Override
                 public void report(
                         ReportRouter.Sender from, ReportMessage.FromNode message, Runnable done) {
-                    heard.add(message);
+                    received.add(message);
                 }
             };
     private final ReportRouter router =
             new ReportRouter(SmallFabric.subject(0), fabric::view, receiver);
 
     @Test
-    void hearsWhomItBelievesFromItsOwnAddressAlone() {
+    void acceptsOnlyTrustedSenderFromItsOwnAddress() {
         router.accept(fabric.address(2), hello(fabric.signer(1)));
         router.accept(fabric.address(1), hello(new SmallFabric("127.0.86.0/24", 1).signer(1)));
-        byte[] torn = hello(fabric.signer(1)).toArray();
-        torn[torn.length - 1] ^= 1;
-        router.accept(fabric.address(1), Bytes.of(torn));
-        assertThat(heard).isEmpty();
+        byte[] corrupted = hello(fabric.signer(1)).toArray();
+        corrupted[corrupted.length - 1] ^= 1;
+        router.accept(fabric.address(1), Bytes.of(corrupted));
+        assertThat(received).isEmpty();
 
         router.accept(fabric.address(1), hello(fabric.signer(1)));
-        assertThat(heard).containsExactly(new Hello(7, 0));
+        assertThat(received).containsExactly(new Hello(7, 0));
     }
 
     @Test
-    void ofAnEdgeLittleMoreIsReadThanTheJournalWouldTake() {
+    void rateLimitsMessagesFromEdge() {
         var hello = hello(fabric.signer(1));
         for (int i = 0; i < 250; i++) {
             router.accept(fabric.address(1), hello);
         }
-        int flooded = heard.size();
-        assertThat(flooded).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
+        int acceptedDuringFlood = received.size();
+        assertThat(acceptedDuringFlood).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
 
         router.accept(fabric.address(2), hello(fabric.signer(2)));
-        assertThat(heard).hasSize(flooded + 1);
+        assertThat(received).hasSize(acceptedDuringFlood + 1);
     }
 
     @Test
-    void norOfAnotherHubUntilEdgesHaveNews() {
+    void rateLimitsOtherCloudNodeUntilEdgesSendReports() {
         var hello = hello(fabric.signer(3));
         for (int i = 0; i < 250; i++) {
             router.accept(fabric.address(3), hello);
         }
-        int flooded = heard.size();
-        assertThat(flooded).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
+        int acceptedDuringFlood = received.size();
+        assertThat(acceptedDuringFlood).isBetween(FloodLimits.REPORT_MESSAGES.burst(), 200);
 
         for (int i = 0; i < 20; i++) {
             router.accept(fabric.address(1), hello(fabric.signer(1)));
             router.accept(fabric.address(3), hello);
         }
-        assertThat(heard).hasSize(flooded + 40);
+        assertThat(received).hasSize(acceptedDuringFlood + 40);
     }
 
     @Test
-    void whoReportsToAnotherHearsAllItsAnswers() {
-        var ofEdge = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver);
+    void doesNotRateLimitAcksFromGateway() {
+        var edgeRouter = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver);
         var body =
                 ReportMessageCodec.encode(
                         new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, Hlc.ZERO));
-        var ack = Envelope.seal(Envelope.Kind.REPORTS, fabric.signer(0), body);
+        var ack = Envelope.sign(Envelope.Kind.REPORTS, fabric.signer(0), body);
         for (int i = 0; i < 250; i++) {
-            ofEdge.accept(fabric.address(0), ack);
+            edgeRouter.accept(fabric.address(0), ack);
         }
 
-        assertThat(heard).hasSize(250);
+        assertThat(received).hasSize(250);
     }
 
-    /**
-     * The receiver in this test never completes a message, so the backlog only grows.
-     */
+    /** The receiver in this test never completes a message, so the backlog only grows. */
     @Test
-    void countsWhatWaitsAndWhatFindsNoRoom() {
+    void countsQueuedAndDroppedMessages() {
         for (int i = 0; i < 300; i++) {
             router.accept(fabric.address(0), hello(fabric.signer(0)));
         }
@@ -113,12 +112,13 @@ class ReportRouterTest {
     }
 
     @Test
-    void whomItWouldHearIsNotCutOffByTheKernel() {
-        SenderLimitTest.assertLoose(FloodLimits.NFT_REPORTS, FloodLimits.CLOUD_REPORT_BYTES);
+    void kernelLimitAllowsReportsWithinBudget() {
+        SenderLimitTest.assertLimitExceedsBudget(
+                FloodLimits.NFT_REPORTS, FloodLimits.CLOUD_REPORT_BYTES);
     }
 
     private static Bytes hello(Signer signer) {
         var body = ReportMessageCodec.encode(new Hello(7, 0));
-        return Envelope.seal(Envelope.Kind.REPORTS, signer, body);
+        return Envelope.sign(Envelope.Kind.REPORTS, signer, body);
     }
 }

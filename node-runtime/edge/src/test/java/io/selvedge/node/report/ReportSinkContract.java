@@ -20,45 +20,41 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Contract tests that every {@link ReportSink} implementation must pass.
- */
+/** Contract tests that every {@link ReportSink} implementation must pass. */
 public abstract class ReportSinkContract {
     protected abstract ReportSink sink();
 
-    /**
-     * Returns the sequence numbers that were journaled for the test node, in journal order.
-     */
+    /** Returns the sequence numbers that were journaled for the test node, in journal order. */
     protected abstract List<Long> journaled() throws Exception;
 
     @Test
-    void takesEachNumberOnce() throws Exception {
-        assertThat(hand(new Hello(7, 0))).isEqualTo(new Opened(1, 0, true));
-        assertThat(hand(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
-        assertThat(hand(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
-        assertThat(hand(batch(1, 3, 4))).isEqualTo(new Journaled(1, 4));
+    void journalsEachSequenceNumberOnce() throws Exception {
+        assertThat(submit(new Hello(7, 0))).isEqualTo(new Opened(1, 0, true));
+        assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
+        assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
+        assertThat(submit(batch(1, 3, 4))).isEqualTo(new Journaled(1, 4));
         assertThat(journaled()).containsExactly(1L, 2L, 3L, 4L);
     }
 
     @Test
-    void whatComesTooEarlyIsNotTaken() throws Exception {
-        hand(new Hello(7, 0));
-        assertThat(hand(batch(1, 2, 3))).isEqualTo(new Journaled(1, 0));
+    void ignoresOutOfOrderBatch() throws Exception {
+        submit(new Hello(7, 0));
+        assertThat(submit(batch(1, 2, 3))).isEqualTo(new Journaled(1, 0));
         assertThat(journaled()).isEmpty();
     }
 
     @Test
-    void anotherEpochIsOpenedWithWhatWasTakenOfTheFormer() throws Exception {
-        hand(new Hello(7, 0));
-        hand(batch(1, 1, 3));
-        assertThat(hand(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
-        assertThat(hand(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
-        assertThat(hand(batch(1, 4, 4))).isEqualTo(new Journaled(2, 0));
+    void newEpochReturnsLastNumberOfPreviousEpoch() throws Exception {
+        submit(new Hello(7, 0));
+        submit(batch(1, 1, 3));
+        assertThat(submit(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
+        assertThat(submit(new Hello(8, 1))).isEqualTo(new Opened(2, 3, false));
+        assertThat(submit(batch(1, 4, 4))).isEqualTo(new Journaled(2, 0));
         assertThat(journaled()).containsExactly(1L, 2L, 3L);
     }
 
-    public final Receipt hand(FromNode message) {
-        return sink().hand(ReportWorld.NODE, message)
+    public final Receipt submit(FromNode message) {
+        return sink().submit(OutboxHarness.NODE, message)
                 .toCompletableFuture()
                 .orTimeout(20, TimeUnit.SECONDS)
                 .join();

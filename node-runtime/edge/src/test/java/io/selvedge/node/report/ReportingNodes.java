@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts reports actors for the nodes of a {@link SmallFabric}. All nodes report to the connector, which is node 0.
+ * Starts reports actors for the nodes of a {@link SmallFabric}. All nodes report to the connector,
+ * which is node 0.
  */
 public final class ReportingNodes implements AutoCloseable {
     private static final OutboxSettings SETTINGS =
@@ -35,12 +36,12 @@ public final class ReportingNodes implements AutoCloseable {
                     Duration.ofMillis(100),
                     Duration.ofSeconds(1),
                     RateClass.AUTHORITY);
-    private static final int INTAKE_MAX = 1_000;
+    private static final int QUEUE_CAPACITY = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
     private final SmallFabric fabric;
     private final Transport.Opener network;
-    private long lives;
+    private long starts;
 
     public ReportingNodes(SmallFabric fabric, Transport.Opener network) {
         this.fabric = fabric;
@@ -48,73 +49,75 @@ public final class ReportingNodes implements AutoCloseable {
     }
 
     /**
-     * A running reports actor with its input queue, its status registry, and the inputs that the actor has sent to the node core.
+     * A running reports actor with its input queue, its status registry, and the inputs that the
+     * actor has sent to the node core.
      */
-    public record Life(
+    public record RunningReporter(
             ActorRef<ReportsActor.Command> actor,
-            ReportQueue intake,
-            StatusRegistry board,
-            Queue<NodeInput> told) {
+            ReportQueue queue,
+            StatusRegistry statusRegistry,
+            Queue<NodeInput> inputs) {
         public void report(List<Report> reports) {
-            intake.offer(reports);
+            queue.offer(reports);
         }
 
         int depth() {
-            var status = board.reports().outbox();
+            var status = statusRegistry.reports().outbox();
             return status == null ? 0 : status.depth();
         }
 
         public boolean isEmpty() {
-            var status = board.reports().outbox();
+            var status = statusRegistry.reports().outbox();
             return status != null && status.epoch() > 0 && status.depth() == 0;
         }
     }
 
-    Life live(int node, MemoryDisk disk, RecordSigner signer, @Nullable ReportSink sink) {
-        return live(node, disk, signer, sink, new ReportQueue(INTAKE_MAX));
+    RunningReporter start(
+            int node, MemoryDisk disk, RecordSigner signer, @Nullable ReportSink sink) {
+        return start(node, disk, signer, sink, new ReportQueue(QUEUE_CAPACITY));
     }
 
     /**
-     * Starts a reports actor with an existing queue, which may contain reports that an earlier actor did not process.
+     * Starts a reports actor with an existing queue, which may contain reports that an earlier
+     * actor did not process.
      */
-    public Life live(
+    public RunningReporter start(
             int node,
             MemoryDisk disk,
             RecordSigner signer,
             @Nullable ReportSink sink,
-            ReportQueue intake) {
-        var board = new StatusRegistry();
-        var told = new ConcurrentLinkedQueue<NodeInput>();
-        board.faults()
-                .tell((part, words, mended) ->
-                        intake.offer(new Report.Fault(part, mended, Cause.of(words))));
+            ReportQueue queue) {
+        var statusRegistry = new StatusRegistry();
+        var inputs = new ConcurrentLinkedQueue<NodeInput>();
+        statusRegistry
+                .faults()
+                .setListener((part, message, resolved) ->
+                        queue.offer(new Report.Fault(part, resolved, Cause.of(message))));
         var actor =
                 kit.spawn(
                         ReportsActor.create(
-                                new ReportsActor.Parts(
+                                new ReportsActor.Dependencies(
                                         SmallFabric.subject(node),
                                         signer,
                                         disk,
                                         SETTINGS,
-                                        intake,
-                                        new Refusals(),
+                                        queue,
+                                        new RejectionCounter(),
                                         network,
                                         sink,
-                                        board,
-                                        told::add,
+                                        statusRegistry,
+                                        inputs::add,
                                         InstantSource.system(),
-                                        1_000L * ++lives)));
-        actor.tell(new ReportsActor.Believe(fabric.view()));
-        actor.tell(new ReportsActor.Bindable(fabric.address(node)));
-        actor.tell(new ReportsActor.Reach(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
-        return new Life(actor, intake, board, told);
+                                        1_000L * ++starts)));
+        actor.tell(new ReportsActor.UpdateView(fabric.view()));
+        actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
+        actor.tell(new ReportsActor.UpdateReachable(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
+        return new RunningReporter(actor, queue, statusRegistry, inputs);
     }
 
-    /**
-     * Stops the actor and waits until it has terminated.
-     */
-    public void end(Life life) {
-        kit.stop(life.actor());
+    /** Stops the actor and waits until it has terminated. */
+    public void stop(RunningReporter reporter) {
+        kit.stop(reporter.actor());
     }
 
     @Override

@@ -11,7 +11,7 @@ import io.selvedge.model.Hlc;
 import io.selvedge.model.Report;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.node.core.NodeInput.ReportsDelivered;
-import io.selvedge.node.report.ReportingNodes.Life;
+import io.selvedge.node.report.ReportingNodes.RunningReporter;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.record.Envelope;
 import io.selvedge.replication.record.RecordSigner;
@@ -35,21 +35,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests edge nodes that send reports to a connector over a lossy in-memory network.
- */
+/** Tests edge nodes that send reports to a connector over a lossy in-memory network. */
 class ReportsActorTest {
-    /**
-     * The timeout is long because an edge node's journal quota is 300 reports in 25 s.
-     */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    /** The timeout is long because an edge node's journal quota is 300 reports in 25 s. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
     private final MemorySink sink = new MemorySink(10_000);
     private final MemoryDisk disk = new MemoryDisk();
-    private final AtomicBoolean cut = new AtomicBoolean();
+    private final AtomicBoolean partitioned = new AtomicBoolean();
     private final SplittableRandom random = new SplittableRandom(1);
-    private final MemoryNetwork network = new MemoryNetwork(_ -> cut.get() || isUnlucky());
+    private final MemoryNetwork network = new MemoryNetwork(_ -> partitioned.get() || shouldDrop());
     private final ReportingNodes nodes = new ReportingNodes(fabric, network);
 
     @AfterEach
@@ -57,73 +53,76 @@ class ReportsActorTest {
         nodes.close();
     }
 
-    private synchronized boolean isUnlucky() {
+    private synchronized boolean shouldDrop() {
         return random.nextInt(5) == 0;
     }
 
     @Test
-    void whatAnEdgeReportsTheConnectorsSinkHoldsOnce() {
+    void journalsEachEdgeReportOnce() {
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 300));
-        await().atMost(PATIENCE).until(() -> count() == 300 && edge.isEmpty());
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 300 && edge.isEmpty());
         edge.report(decisions(300, 310));
-        await().atMost(PATIENCE).until(() -> count() == 310 && edge.isEmpty());
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 310 && edge.isEmpty());
         assertThat(journaled()).containsSubsequence(decisions(0, 300)).endsWith(decision(309));
-        assertThat(edge.board().backlogs()).containsOnlyKeys("intake", "answers");
+        assertThat(edge.statusRegistry().backlogs()).containsOnlyKeys("intake", "answers");
     }
 
     @Test
-    void reportsOfACutArriveAfterARestart() throws IOException {
-        cut.set(true);
+    void deliversReportsFromPartitionAfterRestart() throws IOException {
+        partitioned.set(true);
         connector();
         var first = edge(disk, fabric.signer(1));
         first.report(decisions(0, 50));
-        await().atMost(PATIENCE).until(() -> first.depth() == 52); // plus one report for the start and one
-                                                                   // for the new disk
-        nodes.end(first);
+        await().atMost(TIMEOUT)
+                .until(() -> first.depth() == 52); // plus one report for the start and one
+        // for the new disk
+        nodes.stop(first);
         var second = edge(disk, fabric.signer(1));
-        cut.set(false);
-        await().atMost(PATIENCE).until(() -> count() == 50 && second.isEmpty());
+        partitioned.set(false);
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 50 && second.isEmpty());
         assertThat(journaled().stream().filter(report -> report instanceof Report.Gap)).isEmpty();
     }
 
     @Test
-    void thatReportsWereDroppedIsToldOnceWhenTheRestHasArrived() {
-        var intake = new ReportQueue(2);
-        intake.offer(decisions(0, 5));
-        var edge = nodes.live(1, disk, fabric.signer(1), null, intake);
-        await().atMost(PATIENCE).until(() -> edge.depth() > 2);
-        assertThat(edge.told()).isEmpty();
+    void signalsDroppedReportsOnceAfterDelivery() {
+        var queue = new ReportQueue(2);
+        queue.offer(decisions(0, 5));
+        var edge = nodes.start(1, disk, fabric.signer(1), null, queue);
+        await().atMost(TIMEOUT).until(() -> edge.depth() > 2);
+        assertThat(edge.inputs()).isEmpty();
 
         connector();
-        await().atMost(PATIENCE).until(() -> edge.told().size() >= 1);
+        await().atMost(TIMEOUT).until(() -> edge.inputs().size() >= 1);
         edge.report(decisions(5, 6));
-        await().atMost(PATIENCE).until(() -> edge.told().size() >= 2);
+        await().atMost(TIMEOUT).until(() -> edge.inputs().size() >= 2);
 
-        assertThat(edge.told()).startsWith(new ReportsDelivered(false), new ReportsDelivered(true));
+        assertThat(edge.inputs())
+                .startsWith(new ReportsDelivered(false), new ReportsDelivered(true));
     }
 
     @Test
-    void aDiskThatIsFullStopsNobodyAndNothingUnwrittenIsSent() {
-        disk.holdAtMost(0);
+    void buffersReportsWithoutSendingWhileDiskIsFull() {
+        disk.setCapacity(0);
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        await().atMost(PATIENCE).until(() -> edge.board().reports().failure() != null);
-        await().atMost(PATIENCE).until(() -> edge.depth() >= 5);
-        assertThat(count()).isZero();
-        disk.holdAtMost(Long.MAX_VALUE);
-        await().atMost(PATIENCE).until(() -> count() == 5 && edge.isEmpty());
-        assertThat(edge.board().reports().failure()).isNull();
+        await().atMost(TIMEOUT).until(() -> edge.statusRegistry().reports().failure() != null);
+        await().atMost(TIMEOUT).until(() -> edge.depth() >= 5);
+        assertThat(journaledCount()).isZero();
+        disk.setCapacity(Long.MAX_VALUE);
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        assertThat(edge.statusRegistry().reports().failure()).isNull();
     }
 
     /**
-     * Returns invalid outbox file contents, including frames that have a valid checksum but that no outbox would write.
+     * Returns invalid outbox file contents, including frames that have a valid checksum but that no
+     * outbox would write.
      */
     static Stream<byte[]> garbage() {
         var head = new OutboxLine.Head(1, 7, new Hlc(1, 0));
-        var far = new TimestampedReport(Instant.EPOCH, new Hlc(1, 1), decision(1));
+        var report = new TimestampedReport(Instant.EPOCH, new Hlc(1, 1), decision(1));
         return Stream.of(
                 new byte[4_000],
                 "what an editor left".getBytes(StandardCharsets.UTF_8),
@@ -131,28 +130,30 @@ class ReportsActorTest {
                 framed(body(1, 1, 7, -1)),
                 framed(body(1, -1, Long.MIN_VALUE, Long.MAX_VALUE)),
                 framed(body(3, 1, Long.MAX_VALUE)),
-                lines(head, new OutboxLine.Entry(1, 900, far)),
+                lines(head, new OutboxLine.Entry(1, 900, report)),
                 lines(head, new OutboxLine.Acknowledged(1, 900)),
-                lines(head, new OutboxLine.Entry(1, Long.MAX_VALUE, far)));
+                lines(head, new OutboxLine.Entry(1, Long.MAX_VALUE, report)));
     }
 
     @ParameterizedTest
     @MethodSource("garbage")
-    void anOutboxOfGarbageIsSetAsideAndToldAndTheNodeGoesOn(byte[] content) throws IOException {
+    void setsAsideCorruptOutboxReportsFaultAndContinues(byte[] content) throws IOException {
         disk.append(OutboxFile.NAME, content);
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        await().atMost(PATIENCE).until(() -> count() == 5 && edge.isEmpty());
-        assertThat(disk.read(OutboxFile.ASIDE)).as("the corrupt file is preserved unchanged").isEqualTo(content);
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        assertThat(disk.read(OutboxFile.BACKUP_NAME))
+                .as("the corrupt file is preserved unchanged")
+                .isEqualTo(content);
         await("the fault is reported")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .until(() ->
                         journaled().stream()
                                 .anyMatch(report ->
-                                        report instanceof Report.Fault(var part, var mended, _)
+                                        report instanceof Report.Fault(var part, var resolved, _)
                                                 && part.equals("outbox")
-                                                && !mended));
+                                                && !resolved));
         assertThat(journaled())
                 .filteredOn(Report.Gap.class::isInstance)
                 .as("gaps only indicate that a report may be missing")
@@ -162,13 +163,13 @@ class ReportsActorTest {
     private static byte[] lines(OutboxLine... lines) {
         var bytes = new ByteArrayOutputStream();
         for (var line : lines) {
-            bytes.writeBytes(OutboxFrame.at(bytes.size(), line));
+            bytes.writeBytes(OutboxFrame.encode(bytes.size(), line));
         }
         return bytes.toByteArray();
     }
 
     private static byte[] framed(byte[] body) {
-        return OutboxFrame.at(0, body);
+        return OutboxFrame.encode(0, body);
     }
 
     private static byte[] body(int kind, long... numbers) {
@@ -181,61 +182,59 @@ class ReportsActorTest {
     }
 
     @Test
-    void reportsThatAreSignedWithAnotherKeyAreNotTaken() {
+    void rejectsReportsSignedWithWrongKey() {
         connector();
         var forger = edge(disk, new SmallFabric("127.0.87.0/24", 1).signer(1));
         forger.report(decisions(0, 5));
-        await().atMost(PATIENCE).until(() -> forger.depth() > 5);
-        nodes.end(forger);
+        await().atMost(TIMEOUT).until(() -> forger.depth() > 5);
+        nodes.stop(forger);
         var honest = edge(new MemoryDisk(), fabric.signer(1));
         honest.report(decisions(10, 11));
-        await().atMost(PATIENCE).until(() -> honest.isEmpty());
+        await().atMost(TIMEOUT).until(() -> honest.isEmpty());
         assertThat(journaled()).contains(decision(10)).doesNotContain(decision(0));
     }
 
     @Test
-    void anAcknowledgementOfWhoIsNoConnectorForgetsNothing() throws IOException {
+    void ignoresWelcomeNotSignedByConnector() throws IOException {
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        var heard = new AtomicBoolean();
-        try (var stranger = network.open(fabric.address(0), (_, _) -> heard.set(true))) {
-            await("the edge sends its first message").atMost(PATIENCE).untilTrue(heard);
+        var received = new AtomicBoolean();
+        try (var impostor = network.open(fabric.address(0), (_, _) -> received.set(true))) {
+            await("the edge sends its first message").atMost(TIMEOUT).untilTrue(received);
             var key = fabric.signer(1).key();
             var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, Hlc.ZERO);
             var body = ReportMessageCodec.encode(welcome);
-            var forged = Envelope.seal(Envelope.Kind.REPORTS, fabric.signer(1), body);
+            var forged = Envelope.sign(Envelope.Kind.REPORTS, fabric.signer(1), body);
             for (int i = 0; i < 20; i++) {
-                stranger.send(fabric.address(1), forged);
+                impostor.send(fabric.address(1), forged);
             }
         }
         connector();
-        await().atMost(PATIENCE).until(() -> count() == 5 && edge.isEmpty());
-        var status = edge.board().reports().outbox();
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        var status = edge.statusRegistry().reports().outbox();
         assertThat(status == null ? 0 : status.epoch()).isEqualTo(1);
     }
 
     @Test
-    void aConnectorReportsToItself() {
+    void connectorReportsToItself() {
         var connector = connector();
         connector.report(decisions(0, 20));
-        await().atMost(PATIENCE).until(() -> count() == 20 && connector.isEmpty());
+        await().atMost(TIMEOUT).until(() -> journaledCount() == 20 && connector.isEmpty());
     }
 
-    private Life connector() {
-        return nodes.live(0, new MemoryDisk(), fabric.signer(0), sink);
+    private RunningReporter connector() {
+        return nodes.start(0, new MemoryDisk(), fabric.signer(0), sink);
     }
 
-    private Life edge(MemoryDisk edgesDisk, RecordSigner signer) {
-        return nodes.live(1, edgesDisk, signer, null);
+    private RunningReporter edge(MemoryDisk edgesDisk, RecordSigner signer) {
+        return nodes.start(1, edgesDisk, signer, null);
     }
 
-    /**
-     * Returns how many of the reports that the test created have been journaled.
-     */
-    private long count() {
-        Predicate<Report> made =
+    /** Returns how many of the reports that the test created have been journaled. */
+    private long journaledCount() {
+        Predicate<Report> isTestReport =
                 report -> report instanceof Report.Started(var why) && why.rule().startsWith("no ");
-        return journaled().stream().filter(made).count();
+        return journaled().stream().filter(isTestReport).count();
     }
 
     private List<Report> journaled() {

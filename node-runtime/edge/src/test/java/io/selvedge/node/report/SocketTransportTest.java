@@ -7,9 +7,7 @@ import io.selvedge.node.status.Faults;
 import java.io.IOException;
 import java.net.DatagramSocket;
 
-/**
- * Runs the transport contract with real UDP sockets on the loopback interface.
- */
+/** Runs the transport contract with real UDP sockets on the loopback interface. */
 class SocketTransportTest extends TransportContract {
     private final int port = freePort();
 

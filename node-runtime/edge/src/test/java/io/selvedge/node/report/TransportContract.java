@@ -13,28 +13,26 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/**
- * Contract tests that every {@link Transport} must pass on a network without packet loss.
- */
+/** Contract tests that every {@link Transport} must pass on a network without packet loss. */
 abstract class TransportContract {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final IpAddress A = IpAddress.parse("127.0.86.1");
     private static final IpAddress B = IpAddress.parse("127.0.86.2");
 
-    private final List<String> heard = new CopyOnWriteArrayList<>();
+    private final List<String> received = new CopyOnWriteArrayList<>();
 
     abstract Transport.Opener opener();
 
     @Test
-    void carriesDatagramsAndSaysFromWhere() throws IOException {
+    void deliversDatagramsWithSenderAddress() throws IOException {
         try (var a = open(A);
                 var b = open(B)) {
             a.send(B, Bytes.ofHex("0102"));
             b.send(A, Bytes.ofHex("03"));
             a.send(A, Bytes.ofHex("04"));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(() ->
-                            assertThat(heard)
+                            assertThat(received)
                                     .containsExactlyInAnyOrder(
                                             "127.0.86.2 from 127.0.86.1: 0102",
                                             "127.0.86.1 from 127.0.86.2: 03",
@@ -43,16 +41,16 @@ abstract class TransportContract {
     }
 
     @Test
-    void sendingToNobodyIsALoss() throws IOException {
+    void dropsDatagramToUnboundAddress() throws IOException {
         try (var a = open(A)) {
             a.send(B, Bytes.ofHex("01"));
             a.send(A, Bytes.ofHex("02"));
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .untilAsserted(
-                            () -> assertThat(heard).contains("127.0.86.1 from 127.0.86.1: 02"));
+                            () -> assertThat(received).contains("127.0.86.1 from 127.0.86.1: 02"));
         }
         await("the address is free again")
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     open(A).close();
@@ -64,6 +62,6 @@ abstract class TransportContract {
         return opener().open(
                         own,
                         (from, bytes) ->
-                                heard.add("%s from %s: %s".formatted(own, from, bytes.hex())));
+                                received.add("%s from %s: %s".formatted(own, from, bytes.hex())));
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/**
- * Tests for the storage and delivery of outbox reports, with failing disks and lossy networks.
- */
+/** Tests for the storage and delivery of outbox reports, with failing disks and lossy networks. */
 @NullMarked
 package io.selvedge.node.report;
 

@@ -13,18 +13,16 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the default node settings and the error messages for invalid settings.
- */
+/** Tests the default node settings and the error messages for invalid settings. */
 class NodeSettingsTest {
-    private static final String LEAST =
+    private static final String MINIMAL_CONFIG =
             "selvedge.node { name = edge1, data-dir = /d, enrolment = /e }\n";
 
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
-    void referenceConfHasTheseDefaults() throws IOException {
-        var settings = load(LEAST);
+    void loadsDefaultsFromReferenceConf() throws IOException {
+        var settings = load(MINIMAL_CONFIG);
         assertThat(settings)
                 .isEqualTo(
                         new NodeSettings(
@@ -53,24 +51,24 @@ class NodeSettingsTest {
     }
 
     @Test
-    void whatIsWrongIsNamed() {
+    void reportsInvalidSetting() {
         assertThatThrownBy(() -> load("selvedge.node { data-dir = /d, enrolment = /e }"))
                 .hasMessageContaining("selvedge.node.name must be set");
-        assertThatThrownBy(() -> load(LEAST + "selvedge.node.control-port = 70000"))
+        assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.control-port = 70000"))
                 .hasMessageContaining("selvedge.node.control-port must be a port from 1 to 65535");
-        assertThatThrownBy(() -> load(LEAST + "selvedge.node.metrics.port = -1"))
+        assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.metrics.port = -1"))
                 .hasMessageContaining("selvedge.node.metrics.port must be a port from 1 to 65535");
-        assertThatThrownBy(() -> load(LEAST + "selvedge.node.reconcile.interval = 0s"))
+        assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.reconcile.interval = 0s"))
                 .hasMessageContaining("selvedge.node.reconcile.interval must be above zero");
-        assertThatThrownBy(() -> load(LEAST + "selvedge.node.reconcile.backoff-min = 1m"))
+        assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.reconcile.backoff-min = 1m"))
                 .hasMessageContaining("reconcile.backoff-min must be at most backoff-max");
         assertThatThrownBy(() -> load("selvedge.node { name = "))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> NodeSettings.load(folder.resolve("none.conf")))
+        assertThatThrownBy(() -> NodeSettings.load(directory.resolve("none.conf")))
                 .hasMessageContaining("no such file");
     }
 
     private NodeSettings load(String text) throws IOException {
-        return NodeSettings.load(Files.writeString(folder.resolve("node.conf"), text));
+        return NodeSettings.load(Files.writeString(directory.resolve("node.conf"), text));
     }
 }

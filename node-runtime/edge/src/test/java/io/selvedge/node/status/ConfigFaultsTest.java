@@ -26,14 +26,14 @@ class ConfigFaultsTest {
                     List.of());
 
     @Test
-    void aMachineWithoutIpv6SaysThatItHasNoPlaceInAFabricOfIt() {
+    void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {
         var faults = new Faults();
-        var told = new ConfigFaults(faults);
+        var configFaults = new ConfigFaults(faults);
         var fabric = new SmallFabric("fd71::/64", 1);
-        var without = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
-        told.ofAddress(fabric.view(), without);
-        assertThat(faults.standing().get("address")).contains("no IPv6", "disable_ipv6=0");
-        told.ofAddress(fabric.view(), fabric.plan(1));
-        assertThat(faults.standing()).isEmpty();
+        var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
+        configFaults.checkAddress(fabric.view(), planWithoutIpv6);
+        assertThat(faults.active().get("address")).contains("no IPv6", "disable_ipv6=0");
+        configFaults.checkAddress(fabric.view(), fabric.plan(1));
+        assertThat(faults.active()).isEmpty();
     }
 }

@@ -17,75 +17,75 @@ class FloodDetectorTest {
 
     private static final int DELAY_SECONDS = 3;
 
-    private RateClass tier = RateClass.EDGE;
-    private final FloodDetector talkers = new FloodDetector(_ -> tier);
+    private RateClass rateClass = RateClass.EDGE;
+    private final FloodDetector detector = new FloodDetector(_ -> rateClass);
     private Instant now = Instant.EPOCH;
 
     @Test
-    void anEdgeThatSendsAllItMayIsNoFlood() {
+    void doesNotFlagEdgeAtItsAllowedRate() {
         IntStream.range(0, DELAY_SECONDS * FloodLimits.PEAK_SEND.tokens())
-                .forEach(_ -> talkers.gossiped(SENDER, Instant.EPOCH));
+                .forEach(_ -> detector.admitGossip(SENDER, Instant.EPOCH));
         send(
                 FloodLimits.PEAK_SEND.tokens(),
                 FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens() - 1,
-                talkers::gossiped);
-        send(FloodLimits.GOSSIP_SEND.tokens(), 3_600, talkers::gossiped);
+                detector::admitGossip);
+        send(FloodLimits.GOSSIP_SEND.tokens(), 3_600, detector::admitGossip);
         send(
                 FloodLimits.PEAK_SEND.tokens(),
                 FloodLimits.GOSSIP_SEND.burst() / FloodLimits.PEAK_SEND.tokens(),
-                talkers::reported);
-        send(FloodLimits.REPORT_SEND.tokens(), 3_600, talkers::reported);
+                detector::admitReport);
+        send(FloodLimits.REPORT_SEND.tokens(), 3_600, detector::admitReport);
 
-        assertThat(talkers.take()).isEmpty();
+        assertThat(detector.takeOffenders()).isEmpty();
     }
 
     @Test
-    void whoStaysBelowTheKernelsLimitIsFoundToo() {
-        send(300, 3, talkers::gossiped);
-        assertThat(talkers.take()).containsExactly(SENDER);
-        assertThat(talkers.take()).isEmpty();
+    void detectsFloodBelowKernelLimit() {
+        send(300, 3, detector::admitGossip);
+        assertThat(detector.takeOffenders()).containsExactly(SENDER);
+        assertThat(detector.takeOffenders()).isEmpty();
 
-        send(100, 60, talkers::reported);
-        assertThat(talkers.take()).containsExactly(SENDER);
+        send(100, 60, detector::admitReport);
+        assertThat(detector.takeOffenders()).containsExactly(SENDER);
     }
 
     @Test
-    void aConnectorIsHeardAtItsPeakForGood() {
-        tier = RateClass.CONNECTOR;
-        send(FloodLimits.PEAK_SEND.tokens(), 3_600, heard(true));
-        assertThat(talkers.take()).isEmpty();
+    void acceptsConnectorAtPeakRateIndefinitely() {
+        rateClass = RateClass.CONNECTOR;
+        send(FloodLimits.PEAK_SEND.tokens(), 3_600, gossipExpecting(true));
+        assertThat(detector.takeOffenders()).isEmpty();
     }
 
     @Test
-    void aboveItItIsNotReadAndFarAboveItIsSlowed() {
-        tier = RateClass.CONNECTOR;
-        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, talkers::reported);
-        assertThat(talkers.reported(SENDER, now)).isFalse();
-        assertThat(talkers.gossiped(SENDER, now)).isTrue();
-        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 2, talkers::gossiped);
-        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, heard(false));
-        send(FloodLimits.PEAK_SEND.tokens(), 2, talkers::gossiped);
-        send(FloodLimits.PEAK_SEND.tokens(), 60, heard(true));
-        assertThat(talkers.take()).isEmpty();
+    void dropsConnectorAbovePeakRateAndFlagsItFarAbove() {
+        rateClass = RateClass.CONNECTOR;
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, detector::admitReport);
+        assertThat(detector.admitReport(SENDER, now)).isFalse();
+        assertThat(detector.admitGossip(SENDER, now)).isTrue();
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 2, detector::admitGossip);
+        send(FloodLimits.FLOOD_CONNECTOR.tokens(), 60, gossipExpecting(false));
+        send(FloodLimits.PEAK_SEND.tokens(), 2, detector::admitGossip);
+        send(FloodLimits.PEAK_SEND.tokens(), 60, gossipExpecting(true));
+        assertThat(detector.takeOffenders()).isEmpty();
 
-        send(300, 4, talkers::gossiped);
-        assertThat(talkers.take()).containsExactly(SENDER);
+        send(300, 4, detector::admitGossip);
+        assertThat(detector.takeOffenders()).containsExactly(SENDER);
     }
 
     @Test
-    void theAuthorityKeepsNoPace() {
-        tier = RateClass.AUTHORITY;
-        send(300, 60, heard(true));
-        assertThat(talkers.take()).isEmpty();
+    void doesNotLimitAuthority() {
+        rateClass = RateClass.AUTHORITY;
+        send(300, 60, gossipExpecting(true));
+        assertThat(detector.takeOffenders()).isEmpty();
     }
 
-    private BiConsumer<IpAddress, Instant> heard(boolean expected) {
-        return (from, at) -> assertThat(talkers.gossiped(from, at)).isEqualTo(expected);
+    private BiConsumer<IpAddress, Instant> gossipExpecting(boolean accepted) {
+        return (from, at) -> assertThat(detector.admitGossip(from, at)).isEqualTo(accepted);
     }
 
-    private void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> door) {
+    private void send(int perSecond, int seconds, BiConsumer<IpAddress, Instant> receiver) {
         for (long i = 0; i < (long) perSecond * seconds; i++) {
-            door.accept(SENDER, now.plusMillis(i * 1_000 / perSecond));
+            receiver.accept(SENDER, now.plusMillis(i * 1_000 / perSecond));
         }
         now = now.plusSeconds(seconds);
     }

@@ -9,25 +9,26 @@ import io.selvedge.paths.Health;
 import org.junit.jupiter.api.Test;
 
 class StatusRegistryTest {
-    private static final int STRANGER = 7;
+    private static final int UNKNOWN_NODE = 7;
 
     /**
-     * A node without a grant has no tunnel that could be down, but the node must not be reported as healthy.
+     * A node without a grant has no tunnel that could be down, but the node must not be reported as
+     * healthy.
      */
     @Test
-    void aMachineThatIsNoNodeAnyMoreSaysSo() {
+    void reportsDegradedWhenNodeHasNoGrant() {
         var fabric = new SmallFabric("127.0.89.0/24", 2);
-        var board = new StatusRegistry();
-        var nothing = fabric.plan(STRANGER);
-        board.leave(new StatusRegistry.Machine(nothing, true));
+        var statusRegistry = new StatusRegistry();
+        var emptyPlan = fabric.plan(UNKNOWN_NODE);
+        statusRegistry.publish(new StatusRegistry.HostState(emptyPlan, true));
 
-        board.leave(new StatusRegistry.Decided(fabric.view(), nothing));
+        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
 
-        assertThat(board.health()).isEqualTo(Health.DEGRADED);
-        assertThat(board.faults().standing().get("grant")).contains("new invitation");
+        assertThat(statusRegistry.health()).isEqualTo(Health.DEGRADED);
+        assertThat(statusRegistry.faults().active().get("grant")).contains("new invitation");
 
-        board.leave(new StatusRegistry.Decided(fabric.view(), fabric.plan(1)));
+        statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
 
-        assertThat(board.faults().standing()).isEmpty();
+        assertThat(statusRegistry.faults().active()).isEmpty();
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import static io.selvedge.node.store.CheapRecords.record;
+import static io.selvedge.node.store.FakeSignedRecords.record;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
@@ -29,21 +29,21 @@ class RecordFileTest {
     private static final List<SignedRecord> RECORDS =
             IntStream.range(0, 4).mapToObj(i -> record(i, 1)).toList();
     private static final String LOG = new StoreFile(Part.LOG, 1).name();
-    private static final RecordFile.Found NOTHING_WRONG = found(0, false, false);
+    private static final RecordFile.RecoveryReport NO_DAMAGE = found(0, false, false);
 
     private final MemoryDisk disk = new MemoryDisk();
     private int verified;
 
     @Test
-    void whatWasAppendedIsLoadedAndNoSignatureVerified() throws IOException {
+    void loadsAppendedRecordsWithoutVerifyingSignatures() throws IOException {
         append(RECORDS);
 
-        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
         assertThat(verified).isZero();
     }
 
     @Test
-    void aRecordIsReadByItsHash() throws IOException {
+    void readsRecordByHash() throws IOException {
         try (var file = open(1)) {
             file.append(RECORDS);
             file.append(List.of(record(2, 2)));
@@ -55,12 +55,12 @@ class RecordFileTest {
     }
 
     @Test
-    void aTornTailIsCutOffWhereverItTore() throws IOException {
+    void truncatesTornTailAtAnyOffset() throws IOException {
         append(RECORDS);
-        byte[] whole = disk.read(LOG);
-        int frame = whole.length / RECORDS.size();
-        for (int length = 0; length < whole.length; length++) {
-            put(LOG, Arrays.copyOf(whole, length));
+        byte[] intact = disk.read(LOG);
+        int frame = intact.length / RECORDS.size();
+        for (int length = 0; length < intact.length; length++) {
+            put(LOG, Arrays.copyOf(intact, length));
             int good = length / frame;
 
             assertThat(load())
@@ -70,12 +70,12 @@ class RecordFileTest {
                                     RECORDS.subList(0, good), found(length % frame, false, false)));
 
             append(RECORDS);
-            assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+            assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
         }
     }
 
     @Test
-    void aTailOfZerosIsATornOne() throws IOException {
+    void treatsZeroFilledTailAsTorn() throws IOException {
         append(RECORDS);
         disk.append(LOG, new byte[5_000]);
 
@@ -83,33 +83,33 @@ class RecordFileTest {
     }
 
     @Test
-    void aBrokenMiddleCostsOneRecordAndTheFileIsKeptAsideOnce() throws IOException {
+    void corruptFrameLosesOneRecordAndFileIsSetAsideOnce() throws IOException {
         append(RECORDS);
-        byte[] whole = disk.read(LOG);
-        int frame = whole.length / RECORDS.size();
+        byte[] intact = disk.read(LOG);
+        int frame = intact.length / RECORDS.size();
         for (int at = 0; at < 3 * frame; at++) {
-            var rotten = new MemoryDisk();
+            var corruptDisk = new MemoryDisk();
             for (var name : disk.list()) {
                 byte[] content = disk.read(name);
-                rotten.replace(name, out -> out.write(content));
+                corruptDisk.replace(name, out -> out.write(content));
             }
-            rotten.flip(LOG, at * 8L + at % 8);
-            byte[] broken = rotten.read(LOG);
+            corruptDisk.flipBit(LOG, at * 8L + at % 8);
+            byte[] broken = corruptDisk.read(LOG);
 
             var others = new TreeSet<>(List.of(0, 1, 2, 3));
             others.remove(at / frame);
             var rest = others.stream().map(RECORDS::get).toList();
-            assertThat(load(rotten))
+            assertThat(load(corruptDisk))
                     .as("corrupt at byte %d", at)
                     .isEqualTo(new RecordFile.Loaded(rest, found(0, true, false, LOG + ".broken")));
-            assertThat(rotten.read(LOG + ".broken")).isEqualTo(broken);
-            assertThat(load(rotten)).isEqualTo(new RecordFile.Loaded(rest, NOTHING_WRONG));
+            assertThat(corruptDisk.read(LOG + ".broken")).isEqualTo(broken);
+            assertThat(load(corruptDisk)).isEqualTo(new RecordFile.Loaded(rest, NO_DAMAGE));
         }
         assertThat(verified).isZero();
     }
 
     @Test
-    void aSnapshotThatLacksItsEndIsDamaged() throws IOException {
+    void reportsSnapshotWithoutEndFrameAsDamaged() throws IOException {
         try (var file = open(1)) {
             file.append(RECORDS);
             file.append(List.of(record(0, 2), record(1, 2), record(2, 2), record(3, 2)));
@@ -117,58 +117,58 @@ class RecordFileTest {
         }
         var snapshot = disk.list().stream().filter(n -> n.startsWith("snapshot")).findAny();
         var name = snapshot.orElseThrow();
-        byte[] whole = disk.read(name);
-        assertThat(whole.length).isGreaterThan(500);
-        put(name, Arrays.copyOf(whole, whole.length - Frame.end(0).size()));
+        byte[] intact = disk.read(name);
+        assertThat(intact.length).isGreaterThan(500);
+        put(name, Arrays.copyOf(intact, intact.length - StoreFrame.end(0).size()));
 
-        assertThat(load().found()).isEqualTo(found(0, true, false, name + ".broken"));
-        assertThat(load().found()).isEqualTo(NOTHING_WRONG);
+        assertThat(load().report()).isEqualTo(found(0, true, false, name + ".broken"));
+        assertThat(load().report()).isEqualTo(NO_DAMAGE);
     }
 
     @Test
-    void aLostKeyCostsOneVerificationOfEachRecord() throws IOException {
+    void verifiesEachRecordOnceWhenStoreKeyIsLost() throws IOException {
         append(RECORDS);
         disk.delete(StoreKey.NAME);
 
         assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, found(0, false, true)));
         assertThat(verified).isEqualTo(RECORDS.size());
-        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
         assertThat(verified).isEqualTo(RECORDS.size());
     }
 
     @Test
-    void aBrokenKeyIsALostOneWhateverTheBit() throws IOException {
+    void treatsCorruptStoreKeyAsLost() throws IOException {
         for (int bit = 0; bit < 36 * 8; bit += 7) {
             append(RECORDS);
-            disk.flip(StoreKey.NAME, bit);
+            disk.flipBit(StoreKey.NAME, bit);
             assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, found(0, false, true)));
         }
     }
 
     @Test
-    void anotherKeyIsALostOneToo() throws IOException {
+    void treatsReplacedStoreKeyAsLost() throws IOException {
         append(RECORDS);
-        StoreKey.mint(disk, new SplittableRandom(77));
+        StoreKey.generate(disk, new SplittableRandom(77));
 
         assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, found(0, false, true)));
-        assertThat(load().found()).isEqualTo(NOTHING_WRONG);
+        assertThat(load().report()).isEqualTo(NO_DAMAGE);
     }
 
     @Test
-    void withoutAKeyNothingIsTrustedThatItsWriterDidNotSign() throws IOException {
+    void loadsOnlyValidlySignedRecordsWithoutStoreKey() throws IOException {
         append(RECORDS);
         byte[] log = disk.read(LOG);
         for (int bit = 0; bit < log.length * 8; bit += 5) {
-            var rotten = new MemoryDisk();
-            rotten.replace(LOG, out -> out.write(log));
-            rotten.flip(LOG, bit);
+            var corruptDisk = new MemoryDisk();
+            corruptDisk.replace(LOG, out -> out.write(log));
+            corruptDisk.flipBit(LOG, bit);
 
-            assertThat(RECORDS).containsAll(load(rotten).records());
+            assertThat(RECORDS).containsAll(load(corruptDisk).records());
         }
     }
 
     @Test
-    void aFrameIsGoodOnlyWhereItWasSealed() throws IOException {
+    void rejectsFrameMovedToAnotherOffset() throws IOException {
         append(RECORDS);
         byte[] log = disk.read(LOG);
         int frame = log.length / RECORDS.size();
@@ -181,20 +181,20 @@ class RecordFileTest {
     }
 
     @Test
-    void anOlderFileUnderANewerNameIsNotBelieved() throws IOException {
+    void reverifiesOldLogRenamedToNewerGeneration() throws IOException {
         append(RECORDS);
         byte[] log = disk.read(LOG);
         disk.delete(LOG);
         var later = new StoreFile(Part.LOG, 2).name();
         put(later, log);
         try (var file = open(1)) {
-            assertThat(file.load().found().unproven()).isTrue();
+            assertThat(file.load().report().signaturesVerified()).isTrue();
         }
         assertThat(verified).isEqualTo(RECORDS.size());
     }
 
     @Test
-    void theFilesAreWrittenAnewWhenMostOfThemIsOutdated() throws IOException {
+    void compactsWhenMostRecordsAreSuperseded() throws IOException {
         try (var file = open(2_000)) {
             for (int version = 1; version <= 100; version++) {
                 file.append(List.of(record(1, version), record(2, version)));
@@ -206,7 +206,7 @@ class RecordFileTest {
     }
 
     @Test
-    void whatWasDroppedStaysGoneAndMayComeAgain() throws IOException {
+    void persistsDropAndAllowsAppendingAgain() throws IOException {
         append(RECORDS);
         try (var file = open(1_000_000)) {
             file.drop(RECORDS.subList(1, 4));
@@ -219,18 +219,18 @@ class RecordFileTest {
     }
 
     @Test
-    void aProofOfEquivocationRestsToo() throws IOException {
-        var two = List.of(record(1, 1, 500), record(1, 1, 501), record(1, 1, 502));
-        append(two);
+    void persistsProofOfEquivocation() throws IOException {
+        var conflicting = List.of(record(1, 1, 500), record(1, 1, 501), record(1, 1, 502));
+        append(conflicting);
 
         var loaded = new RecordSet(load().records());
 
-        assertThat(loaded).isEqualTo(new RecordSet(two));
+        assertThat(loaded).isEqualTo(new RecordSet(conflicting));
         assertThat(loaded.equivocations()).hasSize(1);
     }
 
     @Test
-    void nothingIsWrittenTwice() throws IOException {
+    void doesNotWriteDuplicateRecords() throws IOException {
         append(RECORDS);
         long size = disk.size();
         append(RECORDS);
@@ -239,10 +239,10 @@ class RecordFileTest {
     }
 
     @Test
-    void whatRotsWhileItIsInUseIsForgottenAndMayBeAppendedAgain() throws IOException {
+    void dropsRecordCorruptedWhileOpenAndAllowsAppendingAgain() throws IOException {
         try (var file = open(1_000_000)) {
             file.append(RECORDS);
-            disk.flip(LOG, 100);
+            disk.flipBit(LOG, 100);
             assertThat(file.read(RECORDS.get(0).hash())).isNull();
             file.append(RECORDS);
             assertThat(file.read(RECORDS.get(0).hash())).isEqualTo(RECORDS.get(0));
@@ -251,7 +251,7 @@ class RecordFileTest {
     }
 
     @Test
-    void theLogOfOlderNodesIsVerifiedAndTakenOver() throws IOException {
+    void verifiesAndMigratesLegacyLog() throws IOException {
         var forged = record(9, 1);
         byte[] bytes = forged.bytes().toArray();
         bytes[bytes.length - 1] ^= 1;
@@ -260,30 +260,30 @@ class RecordFileTest {
             old.writeBytes(oldFrame(record.bytes().toArray()));
         }
         old.writeBytes(oldFrame(bytes));
-        put(OldLog.NAME, old.toByteArray());
+        put(LegacyRecordLog.NAME, old.toByteArray());
 
-        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
         assertThat(verified).isEqualTo(RECORDS.size() + 1);
-        assertThat(disk.list()).doesNotContain(OldLog.NAME);
-        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+        assertThat(disk.list()).doesNotContain(LegacyRecordLog.NAME);
+        assertThat(load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
     }
 
     @Test
-    void aFolderIsAsGoodAsMemoryAndOpenOnlyOnce(@TempDir Path folder) throws IOException {
-        try (var first = RecordFile.open(folder, random(), this::verify)) {
+    void worksOnRealDirectoryAndLocksIt(@TempDir Path directory) throws IOException {
+        try (var first = RecordFile.open(directory, random(), this::verify)) {
             assertThatIOException()
-                    .isThrownBy(() -> RecordFile.open(folder, random(), this::verify))
+                    .isThrownBy(() -> RecordFile.open(directory, random(), this::verify))
                     .withMessageContaining("another process uses");
             first.append(RECORDS);
         }
-        try (var again = RecordFile.open(folder, random(), this::verify)) {
-            assertThat(again.load()).isEqualTo(new RecordFile.Loaded(RECORDS, NOTHING_WRONG));
+        try (var again = RecordFile.open(directory, random(), this::verify)) {
+            assertThat(again.load()).isEqualTo(new RecordFile.Loaded(RECORDS, NO_DAMAGE));
             again.drop(RECORDS.subList(0, 1));
             assertThat(again.read(RECORDS.get(1).hash())).isEqualTo(RECORDS.get(1));
         }
-        byte[] log = Files.readAllBytes(folder.resolve(LOG));
-        Files.write(folder.resolve(LOG), Arrays.copyOf(log, log.length - 1));
-        try (var torn = RecordFile.open(folder, random(), this::verify)) {
+        byte[] log = Files.readAllBytes(directory.resolve(LOG));
+        Files.write(directory.resolve(LOG), Arrays.copyOf(log, log.length - 1));
+        try (var torn = RecordFile.open(directory, random(), this::verify)) {
             assertThat(torn.load().records()).isEqualTo(RECORDS);
         }
     }
@@ -310,7 +310,7 @@ class RecordFileTest {
 
     private boolean verify(SignedRecord record) {
         verified++;
-        return CheapRecords.isSigned(record);
+        return FakeSignedRecords.isSigned(record);
     }
 
     private void put(String name, byte[] content) throws IOException {
@@ -331,8 +331,9 @@ class RecordFileTest {
         return new SplittableRandom(1);
     }
 
-    private static RecordFile.Found found(
-            long torn, boolean damaged, boolean unproven, String... aside) {
-        return new RecordFile.Found(torn, damaged, unproven, new TreeSet<>(List.of(aside)));
+    private static RecordFile.RecoveryReport found(
+            long torn, boolean damaged, boolean unverified, String... aside) {
+        return new RecordFile.RecoveryReport(
+                torn, damaged, unverified, new TreeSet<>(List.of(aside)));
     }
 }

@@ -13,26 +13,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SequenceFileTest {
-    @TempDir private Path folder = Path.of("");
+    @TempDir private Path directory = Path.of("");
 
     @Test
-    void startsAtTheFirstVersion() throws IOException {
+    void startsAtFirstVersion() throws IOException {
         assertThat(open().reserved()).isEqualTo(SequenceFile.FIRST);
     }
 
     @Test
-    void holdsWhatWasReserved() throws IOException {
+    void persistsReservedVersion() throws IOException {
         open().reserve(new Version(3, 64));
         assertThat(open().reserved()).isEqualTo(new Version(3, 64));
     }
 
     @Test
-    void aBrokenFileSaysWhatToDo() throws IOException {
-        Files.writeString(folder.resolve("sequence"), "x");
+    void rejectsCorruptFileWithRecoveryHint() throws IOException {
+        Files.writeString(directory.resolve("sequence"), "x");
         assertThatThrownBy(this::open).hasMessageContaining("write one above");
     }
 
     private SequenceFile open() throws IOException {
-        return SequenceFile.open(folder.resolve("sequence"));
+        return SequenceFile.open(directory.resolve("sequence"));
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.disk.FolderDisk;
+import io.selvedge.disk.DirectoryDisk;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -24,24 +24,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests opening the record store with and without its HMAC key, and prints the time that each start takes. Use {@code -Dstart.records=10000} for meaningful timings.
+ * Tests opening the record store with and without its HMAC key, and prints the time that each start
+ * takes. Use {@code -Dstart.records=10000} for meaningful timings.
  */
 class StartFromDiskTest {
     private static final int RECORDS = Integer.getInteger("start.records", 1_000);
 
     private final AtomicInteger verified = new AtomicInteger();
 
-    @TempDir Path folder;
+    @TempDir Path directory;
 
     @Test
-    void signaturesAreVerifiedOnlyWhenTheKeyIsLost() throws IOException {
-        try (var file = RecordFile.open(folder, new SecureRandom(), verifier())) {
+    void verifiesSignaturesOnlyWhenStoreKeyIsLost() throws IOException {
+        try (var file = RecordFile.open(directory, new SecureRandom(), verifier())) {
             file.append(records());
         }
         start("HMACs");
         assertThat(verified).hasValue(0);
 
-        FolderDisk.at(folder).delete(StoreKey.NAME);
+        DirectoryDisk.at(directory).delete(StoreKey.NAME);
         start("signatures");
         assertThat(verified).hasValue(RECORDS);
 
@@ -49,16 +50,16 @@ class StartFromDiskTest {
         assertThat(verified).hasValue(RECORDS);
     }
 
-    private void start(String how) throws IOException {
-        long begin = System.nanoTime();
-        try (var file = RecordFile.open(folder, new SecureRandom(), verifier())) {
+    private void start(String verifiedBy) throws IOException {
+        long startNanos = System.nanoTime();
+        try (var file = RecordFile.open(directory, new SecureRandom(), verifier())) {
             long opened = System.nanoTime();
             assertThat(file.load().records()).hasSize(RECORDS);
             System.out.printf(
                     "%d records by %s: opened in %d ms, loaded in %d ms%n",
                     RECORDS,
-                    how,
-                    (opened - begin) / 1_000_000,
+                    verifiedBy,
+                    (opened - startNanos) / 1_000_000,
                     (System.nanoTime() - opened) / 1_000_000);
         }
     }

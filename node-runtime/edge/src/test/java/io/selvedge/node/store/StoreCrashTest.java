@@ -12,43 +12,44 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the record store against power loss, a full disk, failed syncs and bit flips, injected at every step of a workload.
+ * Tests the record store against power loss, a full disk, failed syncs and bit flips, injected at
+ * every step of a workload.
  */
 class StoreCrashTest {
-    private static final int CALLS = 25;
-    private static final long FLOOR = 800;
+    private static final int OPERATIONS = 25;
+    private static final long COMPACTION_FLOOR = 800;
 
     @Test
-    void aCutOfThePowerAtAnyMomentLosesNothingAndInventsNothing() throws IOException {
+    void powerLossAtAnyStepNeitherLosesNorInventsRecords() throws IOException {
         for (int seed = 0; seed < 8; seed++) {
-            long steps = stepsOfOneLife(seed);
-            assertThat(steps).isGreaterThan(2 * CALLS);
+            long steps = diskStepsOfOneRun(seed);
+            assertThat(steps).isGreaterThan(2 * OPERATIONS);
             for (long cut = 1; cut <= steps; cut++) {
                 var disk = new MemoryDisk();
-                var workload = new StoreWorkload(disk, seed, FLOOR);
+                var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
                 disk.cutPowerAfter(cut);
-                assertThatThrownBy(() -> workload.live(CALLS))
+                assertThatThrownBy(() -> workload.run(OPERATIONS))
                         .isInstanceOf(MemoryDisk.PowerCut.class);
                 disk.losePower(new SplittableRandom(seed * 1_000_003L + cut));
                 workload.recover();
-                workload.live(3);
+                workload.run(3);
                 workload.recover();
             }
         }
     }
 
     @Test
-    void aCutOfThePowerWhileTheFileIsOpenedAfterACutLosesNothing() throws IOException {
+    void powerLossDuringRecoveryLosesNothing() throws IOException {
         for (int seed = 0; seed < 80; seed++) {
             var random = new SplittableRandom(seed);
             var disk = new MemoryDisk();
-            var workload = new StoreWorkload(disk, seed, FLOOR);
-            for (int life = 0; life < 12; life++) {
+            var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
+            for (int run = 0; run < 12; run++) {
                 disk.cutPowerAfter(random.nextInt(1, 12));
                 try {
                     workload.recover();
-                    workload.live(5);
-                } catch (MemoryDisk.PowerCut thatIsTheTest) {
+                    workload.run(5);
+                } catch (MemoryDisk.PowerCut expected) {
                     // the next run recovers from the remaining data
                 }
                 disk.losePower(random);
@@ -58,14 +59,14 @@ class StoreCrashTest {
     }
 
     @Test
-    void aKilledProcessLosesNothing() throws IOException {
+    void processKillLosesNothing() throws IOException {
         for (int seed = 0; seed < 5; seed++) {
-            long steps = stepsOfOneLife(seed);
+            long steps = diskStepsOfOneRun(seed);
             for (long kill = 1; kill <= steps; kill++) {
                 var disk = new MemoryDisk();
-                var workload = new StoreWorkload(disk, seed, FLOOR);
+                var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
                 disk.cutPowerAfter(kill);
-                assertThatThrownBy(() -> workload.live(CALLS))
+                assertThatThrownBy(() -> workload.run(OPERATIONS))
                         .isInstanceOf(MemoryDisk.PowerCut.class);
                 disk.restart();
                 workload.recover();
@@ -74,39 +75,39 @@ class StoreCrashTest {
     }
 
     @Test
-    void aDiskThatIsFullAtAnyByteRefusesCallsAndLosesNothing() throws IOException {
+    void fullDiskFailsOperationsButLosesNothing() throws IOException {
         int failures = 0;
         for (long capacity = 60; capacity < 1_500; capacity++) {
             var disk = new MemoryDisk();
-            var workload = new StoreWorkload(disk, 1 + capacity % 7, FLOOR);
-            disk.holdAtMost(capacity);
+            var workload = new StoreWorkload(disk, 1 + capacity % 7, COMPACTION_FLOOR);
+            disk.setCapacity(capacity);
             try {
-                workload.live(CALLS);
-            } catch (IOException noRoomForTheFirstStart) {
+                workload.run(OPERATIONS);
+            } catch (IOException diskFull) {
                 assertThat(capacity).isLessThan(80);
             }
             failures += workload.failures();
-            disk.holdAtMost(Long.MAX_VALUE);
+            disk.setCapacity(Long.MAX_VALUE);
             if (capacity % 2 == 0) {
                 disk.losePower(new SplittableRandom(capacity));
             }
             workload.recover();
-            workload.live(5);
+            workload.run(5);
             workload.recover();
         }
         assertThat(failures).isGreaterThan(1_000);
     }
 
     @Test
-    void forcingsThatFailAtAnyMomentLoseNothing() throws IOException {
+    void failedSyncAtAnyStepLosesNothing() throws IOException {
         int failures = 0;
         for (int seed = 0; seed < 8; seed++) {
-            for (int first = 1; first < 3 * CALLS; first++) {
+            for (int first = 1; first < 3 * OPERATIONS; first++) {
                 var disk = new MemoryDisk();
-                var workload = new StoreWorkload(disk, seed, FLOOR);
-                workload.live(1);
+                var workload = new StoreWorkload(disk, seed, COMPACTION_FLOOR);
+                workload.run(1);
                 disk.failForces(first, 1 + (seed + first) % 5);
-                workload.live(first % CALLS);
+                workload.run(first % OPERATIONS);
                 failures += workload.failures();
                 disk.losePower(new SplittableRandom(first));
                 workload.recover();
@@ -116,33 +117,37 @@ class StoreCrashTest {
     }
 
     @Test
-    void noBitThatTurnsAnywhereLetsAnUnverifiedRecordIn() throws IOException {
-        var whole = new MemoryDisk();
-        var workload = new StoreWorkload(whole, 3, FLOOR);
-        workload.live(CALLS);
-        var mayHold = workload.mayHold();
-        for (var name : whole.list()) {
-            long bits = whole.read(name).length * 8L;
+    void bitFlipNeverLoadsUnverifiedRecord() throws IOException {
+        var intact = new MemoryDisk();
+        var workload = new StoreWorkload(intact, 3, COMPACTION_FLOOR);
+        workload.run(OPERATIONS);
+        var possibleHashes = workload.possibleHashes();
+        for (var name : intact.list()) {
+            long bits = intact.read(name).length * 8L;
             for (long bit = 0; bit < bits; bit += 3) {
                 var disk = new MemoryDisk();
-                for (var other : whole.list()) {
-                    byte[] content = whole.read(other);
+                for (var other : intact.list()) {
+                    byte[] content = intact.read(other);
                     disk.replace(other, out -> out.write(content));
                 }
-                disk.flip(name, bit);
+                disk.flipBit(name, bit);
                 try (var file =
                         RecordFile.open(
-                                disk, new SplittableRandom(2), CheapRecords::isSigned, FLOOR)) {
+                                disk,
+                                new SplittableRandom(2),
+                                FakeSignedRecords::isSigned,
+                                COMPACTION_FLOOR)) {
                     var loaded = file.load();
-                    assertThat(loaded.records()).allMatch(CheapRecords::isSigned);
+                    assertThat(loaded.records()).allMatch(FakeSignedRecords::isSigned);
                     assertThat(
-                                    loaded.found().damaged()
-                                            || loaded.found().unproven()
-                                            || loaded.found().tornBytes() > 0)
+                                    loaded.report().damaged()
+                                            || loaded.report().signaturesVerified()
+                                            || loaded.report().tornBytes() > 0)
                             .as("flipped bit %d of %s is detected", bit, name)
                             .isTrue();
                     if (!name.equals(StoreKey.NAME)) {
-                        assertThat(loaded.records().size()).isGreaterThan(mayHold.size() - 2);
+                        assertThat(loaded.records().size())
+                                .isGreaterThan(possibleHashes.size() - 2);
                     }
                 }
             }
@@ -150,13 +155,13 @@ class StoreCrashTest {
     }
 
     @Test
-    void noCutOfThePowerForgetsAReservedVersion() throws IOException {
+    void powerLossKeepsReservedVersion() throws IOException {
         for (int cut = 1; cut < 60; cut++) {
             var random = new SplittableRandom(cut);
             var disk = new MemoryDisk();
             var acknowledged = SequenceFile.FIRST;
-            for (int life = 0; life < 10; life++) {
-                disk.cutPowerAfter(1 + (cut + life) % 13);
+            for (int run = 0; run < 10; run++) {
+                disk.cutPowerAfter(1 + (cut + run) % 13);
                 try {
                     var versions = SequenceFile.open(disk, "sequence");
                     assertThat(versions.reserved()).isGreaterThanOrEqualTo(acknowledged);
@@ -165,7 +170,7 @@ class StoreCrashTest {
                         versions.reserve(upTo);
                         acknowledged = upTo;
                     }
-                } catch (MemoryDisk.PowerCut thatIsTheTest) {
+                } catch (MemoryDisk.PowerCut expected) {
                     // the next run continues from the remaining data
                 }
                 disk.losePower(random);
@@ -174,9 +179,9 @@ class StoreCrashTest {
         }
     }
 
-    private static long stepsOfOneLife(long seed) throws IOException {
+    private static long diskStepsOfOneRun(long seed) throws IOException {
         var disk = new MemoryDisk();
-        new StoreWorkload(disk, seed, FLOOR).live(CALLS);
+        new StoreWorkload(disk, seed, COMPACTION_FLOOR).run(OPERATIONS);
         return disk.steps();
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-import static io.selvedge.node.store.CheapRecords.record;
+import static io.selvedge.node.store.FakeSignedRecords.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.MemoryDisk;
@@ -18,68 +18,72 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * A seeded random workload of appends and drops on a record store, with a model of the contents that are valid after a crash. Every completed operation must be durable. An interrupted operation may have applied any prefix of its records.
+ * A seeded random workload of appends and drops on a record store, with a model of the contents
+ * that are valid after a crash. Every completed operation must be durable. An interrupted operation
+ * may have applied any prefix of its records.
  */
 final class StoreWorkload {
     private static final int SUBJECTS = 5;
 
     private final MemoryDisk disk;
     private final SplittableRandom random;
-    private final long floor;
+    private final long compactionFloor;
 
     /**
-     * The possible contents of the store, oldest first. An interrupted operation leaves more than one possibility.
+     * The possible contents of the store, oldest first. An interrupted operation leaves more than
+     * one possibility.
      */
     private List<RecordSet> possible = List.of(new RecordSet());
 
     private int failures;
 
-    StoreWorkload(MemoryDisk disk, long seed, long floor) {
+    StoreWorkload(MemoryDisk disk, long seed, long compactionFloor) {
         this.disk = disk;
         this.random = new SplittableRandom(seed);
-        this.floor = floor;
+        this.compactionFloor = compactionFloor;
     }
 
     /**
-     * Returns the number of operations so far that threw an {@code IOException} while the store stayed open.
+     * Returns the number of operations so far that threw an {@code IOException} while the store
+     * stayed open.
      */
     int failures() {
         return failures;
     }
 
     RecordFile open() throws IOException {
-        return RecordFile.open(disk, new SplittableRandom(1), CheapRecords::isSigned, floor);
+        return RecordFile.open(
+                disk, new SplittableRandom(1), FakeSignedRecords::isSigned, compactionFloor);
     }
 
-    /**
-     * Opens the store, performs the given number of random operations, and closes the store.
-     */
-    void live(int calls) throws IOException {
+    /** Opens the store, performs the given number of random operations, and closes the store. */
+    void run(int operations) throws IOException {
         try (var file = open()) {
-            for (int call = 0; call < calls; call++) {
+            for (int i = 0; i < operations; i++) {
                 if (random.nextInt(4) == 0) {
                     drop(file);
                 } else {
                     append(file);
                 }
-                assertThat(held(file)).isEqualTo(possible.getFirst());
+                assertThat(contents(file)).isEqualTo(possible.getFirst());
             }
         }
     }
 
     /**
-     * Opens the store and asserts that its content is one of the possible contents. That content becomes the only possibility.
+     * Opens the store and asserts that its content is one of the possible contents. That content
+     * becomes the only possibility.
      */
     void recover() throws IOException {
         try (var file = open()) {
-            var held = held(file);
-            assertThat(possible).contains(held);
-            assertThat(file.load().found().unproven()).isFalse();
-            possible = List.of(held);
+            var contents = contents(file);
+            assertThat(possible).contains(contents);
+            assertThat(file.load().report().signaturesVerified()).isFalse();
+            possible = List.of(contents);
         }
     }
 
-    private static RecordSet held(RecordFile file) {
+    private static RecordSet contents(RecordFile file) {
         return new RecordSet(file.load().records());
     }
 
@@ -99,7 +103,7 @@ final class StoreWorkload {
             next.merge(record);
             steps.add(next);
         }
-        during(steps, () -> file.append(records));
+        runTracked(steps, () -> file.append(records));
     }
 
     private void drop(RecordFile file) throws IOException {
@@ -112,31 +116,30 @@ final class StoreWorkload {
             next.remove(record);
             steps.add(next);
         }
-        during(steps, () -> file.drop(records));
+        runTracked(steps, () -> file.drop(records));
     }
 
-    private interface Call {
+    private interface Operation {
         void run() throws IOException;
     }
 
     /**
-     * Runs an operation and updates the possible contents: any of the steps if the operation fails or crashes, and only the last step if the operation succeeds.
+     * Runs an operation and updates the possible contents: any of the steps if the operation fails
+     * or crashes, and only the last step if the operation succeeds.
      */
-    private void during(List<RecordSet> steps, Call call) {
+    private void runTracked(List<RecordSet> steps, Operation operation) {
         possible = steps;
         try {
-            call.run();
+            operation.run();
             possible = List.of(steps.getLast());
-        } catch (IOException refused) {
+        } catch (IOException failed) {
             failures++;
             possible = steps;
         }
     }
 
-    /**
-     * Returns the hashes of all records that the store may contain.
-     */
-    Set<Bytes> mayHold() {
+    /** Returns the hashes of all records that the store may contain. */
+    Set<Bytes> possibleHashes() {
         var hashes = new HashSet<Bytes>();
         possible.forEach(set -> set.records().forEach(record -> hashes.add(record.hash())));
         return hashes;

@@ -8,15 +8,11 @@ import com.networknt.schema.SpecVersion;
 import com.networknt.schema.ValidationMessage;
 import java.util.List;
 
-/**
- * Validates JSON documents against the schemas that ship with Selvedge.
- */
+/** Validates JSON documents against the schemas that ship with Selvedge. */
 public final class JsonSchemas {
     private JsonSchemas() {}
 
-    /**
-     * Returns the document's schema violations, or an empty list if the document is valid.
-     */
+    /** Returns the document's schema violations, or an empty list if the document is valid. */
     public static List<String> violations(String schema, String document) {
         var stream = JsonSchemas.class.getResourceAsStream("/io/selvedge/schema/" + schema);
         if (stream == null) {

@@ -30,7 +30,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * A test fixture with one connector (node 0) and several edge nodes that share one Community and one site. The records have real signatures. Fabric addresses are loopback addresses, so that the nodes can exchange real datagrams.
+ * A test fixture with one connector (node 0) and several edge nodes that share one Community and
+ * one site. The records have real signatures. Fabric addresses are loopback addresses, so that the
+ * nodes can exchange real datagrams.
  */
 public final class SmallFabric {
     public static final HostConfig DEFAULTS =
@@ -60,14 +62,16 @@ public final class SmallFabric {
     /**
      * Creates and signs all records of the fabric.
      *
-     * @param prefix the prefix of the fabric addresses; use a different subnet of 127.0.0.0/8 in each test
+     * @param prefix the prefix of the fabric addresses; use a different subnet of 127.0.0.0/8 in
+     *     each test
      */
     public SmallFabric(String prefix, int edges) {
         this(prefix, edges, 0);
     }
 
     /**
-     * Creates a fabric in which the node with index {@code connector} is a second connector instead of an edge node.
+     * Creates a fabric in which the node with index {@code connector} is a second connector instead
+     * of an edge node.
      */
     public SmallFabric(String prefix, int edges, int connector) {
         this.connector = connector;
@@ -76,11 +80,11 @@ public final class SmallFabric {
             keys.add(RecordKeys.generate(RANDOM));
             ikeKeys.add(IkeKeys.generate(RANDOM));
         }
-        settings();
+        publishSettings();
         for (int node = 0; node <= edges; node++) {
             publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
         }
-        regroup(IntStream.rangeClosed(1, edges).toArray());
+        setCommunityMembers(IntStream.rangeClosed(1, edges).toArray());
         for (int node = 0; node <= edges; node++) {
             var endpoint =
                     new Payload.Endpoint(
@@ -96,9 +100,10 @@ public final class SmallFabric {
     }
 
     /**
-     * Publishes a new version of the Community record, signed by the authority, with the given edge nodes as members.
+     * Publishes a new version of the Community record, signed by the authority, with the given edge
+     * nodes as members.
      */
-    public void regroup(int... edges) {
+    public void setCommunityMembers(int... edges) {
         records.removeIf(record -> record.scope() instanceof Scope.OfCommunity);
         var members = new TreeSet<Subject>();
         for (int node : edges) {
@@ -123,9 +128,10 @@ public final class SmallFabric {
     }
 
     /**
-     * Returns the records that a node receives at enrollment: the fabric settings and the grants, without Communities or endpoints.
+     * Returns the records that a node receives at enrollment: the fabric settings and the grants,
+     * without Communities or endpoints.
      */
-    public List<SignedRecord> enrolmentRecords() {
+    public List<SignedRecord> enrollmentRecords() {
         return records.subList(0, 1 + keys.size());
     }
 
@@ -140,11 +146,11 @@ public final class SmallFabric {
                 authority.key(),
                 signer(node),
                 ikeKeyFile,
-                enrolmentRecords());
+                enrollmentRecords());
     }
 
     public View view() {
-        var statements = records.stream().flatMap(record -> record.statement().stream()).toList();
+        var statements = records.stream().flatMap(record -> record.decode().stream()).toList();
         return View.of(statements, authority.key());
     }
 
@@ -152,7 +158,7 @@ public final class SmallFabric {
         return Planner.plan(subject(node), view(), DEFAULTS);
     }
 
-    private void settings() {
+    private void publishSettings() {
         publish(
                 new Subject("beijing", "fabric"),
                 new Scope.Fabric(),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
-import io.selvedge.driver.Commands;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.service.Frontend;
@@ -25,45 +25,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link ServiceTable} implemented by the nftables table {@code inet selvedge-services}.
- * <p>An update is one transaction that contains only the changed set elements, regardless of the size of the table. The rules are rewritten only when a backend count or session affinity timeout is used for the first time.
+ *
+ * <p>An update is one transaction that contains only the changed set elements, regardless of the
+ * size of the table. The rules are rewritten only when a backend count or session affinity timeout
+ * is used for the first time.
  */
 public final class NftServiceTable implements ServiceTable {
     public static final String NAME = "selvedge-services";
     public static final String TABLE = "inet " + NAME;
 
-    private static final Pattern OBJECT =
+    private static final Pattern OBJECT_HEADER =
             Pattern.compile("(?m)^\\t(?:chain|set|map|counter|quota|flowtable) (\\S+) \\{");
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final Netlink netlink;
-    private final SetElements sets;
-    private final ServiceFingerprint seal;
+    private final SetElementClient sets;
+    private final ServiceFingerprint fingerprint;
 
     /**
-     * The number of frontends for each backend count. The next field has the same for each session affinity timeout.
+     * The number of frontends for each backend count. The next field has the same for each session
+     * affinity timeout.
      */
     private final SortedMap<Integer, Integer> counts = new TreeMap<>();
 
     private final SortedMap<Integer, Integer> affinities = new TreeMap<>();
 
     /**
-     * The installed rules, or null if a full synchronization is required before the next incremental change.
+     * The installed rules, or null if a full synchronization is required before the next
+     * incremental change.
      */
     private @Nullable ServiceRules rules;
 
-    /**
-     * The nftables generation number that is expected if no other program has made a change.
-     */
+    /** The nftables generation number that is expected if no other program has made a change. */
     private int generation;
 
     /**
-     * Creates a Service table for the network namespace of the calling thread. The commands must run in the same namespace.
+     * Creates a Service table for the network namespace of the calling thread. The commands must
+     * run in the same namespace.
      */
-    public NftServiceTable(Commands commands, Path stateFolder) throws IOException {
+    public NftServiceTable(CommandRunner commands, Path stateDir) throws IOException {
         this.commands = commands;
         this.netlink = new Netlink(0);
-        this.sets = new SetElements(netlink);
-        this.seal = new ServiceFingerprint(stateFolder);
+        this.sets = new SetElementClient(netlink);
+        this.fingerprint = new ServiceFingerprint(stateDir);
     }
 
     /**
@@ -74,43 +78,45 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int hold(ServiceBaseConfig ground, Frontends all) throws IOException {
+    public int sync(ServiceBaseConfig baseConfig, Frontends all) throws IOException {
         rules = null;
         generation = netlink.generation();
         var listing = listing();
-        var standing = listing == null ? null : seal.standing(ground, listing);
-        if (standing == null && (listing == null || !isOurs(listing, ground))) {
+        var installed = listing == null ? null : fingerprint.installedRules(baseConfig, listing);
+        if (installed == null && (listing == null || !hasOnlyManagedObjects(listing, baseConfig))) {
             nft("table %s\ndelete table %1$s\n".formatted(TABLE) + ServiceRules.sets());
             listing = null;
-        } else if (standing == null && listing != null) {
+        } else if (installed == null && listing != null) {
             repair(listing);
         }
-        var difference = new Difference(ground);
-        all.forEach(difference::want);
-        var needed = needed(ground);
-        boolean ruled = standing != null && standing.serve(needed);
+        var difference = new ElementDiff(baseConfig);
+        all.forEach(difference::addDesired);
+        var needed = needed(baseConfig);
+        boolean rulesCurrent = installed != null && installed.covers(needed);
         // For a new table, write the rules after the elements, so that no connection is rejected
         // while the table is incomplete.
-        if (!ruled && listing != null) {
-            write(standing == null ? needed : both(standing, needed));
+        if (!rulesCurrent && listing != null) {
+            write(installed == null ? needed : union(installed, needed));
         }
-        int operations = difference.make();
+        int operations = difference.apply();
         if (listing == null) {
             write(needed);
         }
-        operations += (ruled ? 0 : 1) + end(difference.stale);
-        rules = difference.contested ? null : ruled ? standing : needed;
+        operations += (rulesCurrent ? 0 : 1) + removeStale(difference.stale);
+        rules = difference.hasDuplicateKeys ? null : rulesCurrent ? installed : needed;
         return operations;
     }
 
     @Override
     public int change(List<Frontend> before, List<Frontend> after) throws IOException {
-        var standing = rules;
-        if (standing == null) {
-            throw new IOException("cannot update the service table incrementally: two services use the" + " same port, or the table has not been synchronized");
+        var installed = rules;
+        if (installed == null) {
+            throw new IOException(
+                    "cannot update the service table incrementally: two services use the"
+                            + " same port, or the table has not been synchronized");
         }
         rules = null;
-        var former = needed(standing.ground());
+        var previous = needed(installed.baseConfig());
         var remove = new HashSet<ServiceElement>();
         var add = new ArrayList<ServiceElement>();
         for (var frontend : before) {
@@ -127,20 +133,21 @@ public final class NftServiceTable implements ServiceTable {
                         }
                     });
         }
-        var needed = needed(standing.ground());
-        if (!standing.serve(needed)) {
-            standing = both(former, needed);
-            write(standing);
+        var needed = needed(installed.baseConfig());
+        if (!installed.covers(needed)) {
+            installed = union(previous, needed);
+            write(installed);
         }
         int operations =
-                transact(remove, add) + end(StaleFlows.between(standing.ground(), before, after));
-        rules = standing;
+                transact(remove, add)
+                        + removeStale(StaleFlows.between(installed.baseConfig(), before, after));
+        rules = installed;
         return operations;
     }
 
     @Override
     public int remove() throws IOException {
-        var standing = rules;
+        var installed = rules;
         rules = null;
         generation = netlink.generation();
         if (listing() == null) {
@@ -148,9 +155,11 @@ public final class NftServiceTable implements ServiceTable {
         }
         nft("delete table " + TABLE);
         return 1
-                + (standing == null
+                + (installed == null
                         ? 0
-                        : new StaleFlows(standing.ground()).ofAll().endFlows(netlink, commands));
+                        : new StaleFlows(installed.baseConfig())
+                                .includeUnknown()
+                                .deleteUdpFlows(netlink, commands));
     }
 
     @Override
@@ -159,8 +168,8 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public @Nullable String rival() throws IOException {
-        return KubeProxy.find(netlink, commands);
+    public @Nullable String conflictingProxy() throws IOException {
+        return KubeProxyDetector.find(netlink, commands);
     }
 
     @Override
@@ -171,15 +180,15 @@ public final class NftServiceTable implements ServiceTable {
     /**
      * Computes the difference between the set elements in the kernel and the desired set elements.
      */
-    private final class Difference {
+    private final class ElementDiff {
         private final Set<ServiceElement> surplus = new HashSet<>();
         private final Set<ServiceElement> keys = new HashSet<>();
         private final List<ServiceElement> missing = new ArrayList<>();
         private final StaleFlows stale;
-        private boolean contested;
+        private boolean hasDuplicateKeys;
 
-        Difference(ServiceBaseConfig ground) throws IOException {
-            stale = new StaleFlows(ground).ofAll();
+        ElementDiff(ServiceBaseConfig baseConfig) throws IOException {
+            stale = new StaleFlows(baseConfig).includeUnknown();
             counts.clear();
             affinities.clear();
             for (var set : ServiceSet.PLANNED) {
@@ -188,31 +197,31 @@ public final class NftServiceTable implements ServiceTable {
             }
         }
 
-        void want(Frontend frontend) {
+        void addDesired(Frontend frontend) {
             count(frontend, 1);
-            stale.keep(frontend);
+            stale.addFrontend(frontend);
             ServiceElement.of(
                     frontend,
                     element -> {
-                        if (!keys.add(element.keyAlone())) {
-                            contested = true;
+                        if (!keys.add(element.keyOnly())) {
+                            hasDuplicateKeys = true;
                         } else if (!surplus.remove(element)) {
                             missing.add(element);
                         }
                     });
         }
 
-        int make() throws IOException {
+        int apply() throws IOException {
             keys.clear();
             surplus.stream()
                     .filter(each -> each.set() == ServiceSet.NODE_PORTS)
-                    .forEach(stale::had);
+                    .forEach(stale::addPreviousNodePort);
             return transact(surplus, missing);
         }
     }
 
-    private int end(StaleFlows stale) throws IOException {
-        return transact(stale.clients(sets), List.of()) + stale.endFlows(netlink, commands);
+    private int removeStale(StaleFlows stale) throws IOException {
+        return transact(stale.clients(sets), List.of()) + stale.deleteUdpFlows(netlink, commands);
     }
 
     private int transact(Collection<ServiceElement> remove, Collection<ServiceElement> add)
@@ -224,71 +233,75 @@ public final class NftServiceTable implements ServiceTable {
         return remove.size() + add.size();
     }
 
-    private void count(Frontend frontend, int more) {
-        counts.merge(ServiceElement.count(frontend), more, NftServiceTable::sum);
-        affinities.merge(frontend.affinitySeconds(), more, NftServiceTable::sum);
+    private void count(Frontend frontend, int delta) {
+        counts.merge(ServiceElement.backendCount(frontend), delta, NftServiceTable::sum);
+        affinities.merge(frontend.affinitySeconds(), delta, NftServiceTable::sum);
     }
 
     private static @Nullable Integer sum(int one, int other) {
         return one + other == 0 ? null : one + other;
     }
 
-    private ServiceRules needed(ServiceBaseConfig ground) {
+    private ServiceRules needed(ServiceBaseConfig baseConfig) {
         return new ServiceRules(
-                ground, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
+                baseConfig, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
     }
 
     /**
-     * Returns rules that support both the current and the new frontends, so that the current frontends work until their elements are replaced.
+     * Returns rules that support both the current and the new frontends, so that the current
+     * frontends work until their elements are replaced.
      */
-    private static ServiceRules both(ServiceRules standing, ServiceRules needed) {
-        var counts = new TreeSet<>(standing.counts());
+    private static ServiceRules union(ServiceRules installed, ServiceRules needed) {
+        var counts = new TreeSet<>(installed.counts());
         counts.addAll(needed.counts());
-        var affinities = new TreeSet<>(standing.affinities());
+        var affinities = new TreeSet<>(installed.affinities());
         affinities.addAll(needed.affinities());
-        return new ServiceRules(needed.ground(), counts, affinities);
+        return new ServiceRules(needed.baseConfig(), counts, affinities);
     }
 
     /**
-     * Returns whether the table contains only chains and sets that Selvedge defines, so that rewriting the rules leaves nothing foreign behind.
+     * Returns whether the table contains only chains and sets that Selvedge defines, so that
+     * rewriting the rules leaves nothing foreign behind.
      */
-    private static boolean isOurs(String listing, ServiceBaseConfig ground) {
+    private static boolean hasOnlyManagedObjects(String listing, ServiceBaseConfig baseConfig) {
         var names =
                 new HashSet<>(
-                        new ServiceRules(ground, new TreeSet<>(), new TreeSet<>())
+                        new ServiceRules(baseConfig, new TreeSet<>(), new TreeSet<>())
                                 .chains()
                                 .keySet());
         Stream.of(ServiceSet.values())
-                .forEach(set -> names.addAll(List.of(set.in(false), set.in(true))));
-        return OBJECT.matcher(listing).results().allMatch(each -> names.contains(each.group(1)));
+                .forEach(set -> names.addAll(List.of(set.nftName(false), set.nftName(true))));
+        return OBJECT_HEADER
+                .matcher(listing)
+                .results()
+                .allMatch(each -> names.contains(each.group(1)));
     }
 
-    /**
-     * Recreates any sets that are missing from the table.
-     */
+    /** Recreates any sets that are missing from the table. */
     private void repair(String listing) throws IOException {
         if (Stream.of(ServiceSet.values())
                 .anyMatch(set ->
-                        !listing.contains(" " + set.in(false) + " {")
-                                || !listing.contains(" " + set.in(true) + " {"))) {
+                        !listing.contains(" " + set.nftName(false) + " {")
+                                || !listing.contains(" " + set.nftName(true) + " {"))) {
             nft(ServiceRules.sets());
         }
     }
 
     /**
-     * Writes the rules. If an existing set or chain has an incompatible type, the table is deleted so that the next attempt starts from scratch.
+     * Writes the rules. If an existing set or chain has an incompatible type, the table is deleted
+     * so that the next attempt starts from scratch.
      */
-    private void write(ServiceRules wanted) throws IOException {
+    private void write(ServiceRules desired) throws IOException {
         try {
-            nft(wanted.script());
-        } catch (IOException refused) {
-            if (String.valueOf(refused.getMessage())
+            nft(desired.script());
+        } catch (IOException rejected) {
+            if (String.valueOf(rejected.getMessage())
                     .matches("(?s).*(File exists|not supported|mismatch).*")) {
                 nft("delete table " + TABLE);
             }
-            throw refused;
+            throw rejected;
         }
-        seal.write(wanted, Objects.requireNonNullElse(listing(), ""));
+        fingerprint.write(desired, Objects.requireNonNullElse(listing(), ""));
     }
 
     private void nft(String script) throws IOException {
@@ -296,9 +309,7 @@ public final class NftServiceTable implements ServiceTable {
         generation++;
     }
 
-    /**
-     * Lists the table without its elements, or returns null if the table does not exist.
-     */
+    /** Lists the table without its elements, or returns null if the table does not exist. */
     private @Nullable String listing() throws IOException {
         var command = List.of("nft", "--terse", "--stateless", "list", "table", "inet", NAME);
         var output = commands.attempt(Map.of(), "", command);

@@ -10,93 +10,95 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * An element of a set or map in the Service table, in the kernel's binary encoding. Each field of a concatenation is padded to whole 32-bit words.
+ * An element of a set or map in the Service table, in the kernel's binary encoding. Each field of a
+ * concatenation is padded to whole 32-bit words.
+ *
  * @param data the value of a map entry; empty for an element of a plain set
  */
 record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
     /**
-     * The size of the index range reserved for each backend count. The backends of a frontend with n backends are numbered from n times this value, so one rule serves all frontends with n backends.
+     * The size of the index range reserved for each backend count. The backends of a frontend with
+     * n backends are numbered from n times this value, so one rule serves all frontends with n
+     * backends.
      */
-    static final int DRAWS = 10_000;
+    static final int MAX_BACKENDS = 10_000;
 
-    /**
-     * Passes all set elements of a frontend to a consumer.
-     */
-    static void of(Frontend frontend, Consumer<ServiceElement> taker) {
+    /** Passes all set elements of a frontend to a consumer. */
+    static void of(Frontend frontend, Consumer<ServiceElement> consumer) {
         var entry = frontend.entry();
         boolean v6 = entry.address().isV6();
-        if (entry.kind() == Frontend.Kind.NODE_PORT_OF_STRANGERS) {
-            taker.accept(
+        if (entry.kind() == Frontend.Kind.NODE_PORT_EXTERNAL) {
+            consumer.accept(
                     new ServiceElement(
                             ServiceSet.LOCAL_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
             return; // External clients use the same backend elements as peers.
         }
         if (entry.kind() == Frontend.Kind.NODE_PORT) {
-            taker.accept(
+            consumer.accept(
                     new ServiceElement(
                             ServiceSet.NODE_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
         }
-        int count = count(frontend);
-        for (int i = 0; i < count; i++) {
+        int backendCount = backendCount(frontend);
+        for (int i = 0; i < backendCount; i++) {
             var backend = frontend.backends().get(i);
-            taker.accept(
+            consumer.accept(
                     new ServiceElement(
                             ServiceSet.of(entry.protocol()),
                             v6,
                             bytes(
                                     number(
                                             address(entry).putInt(entry.port() << Short.SIZE),
-                                            count * DRAWS + i)),
+                                            backendCount * MAX_BACKENDS + i)),
                             bytes(
                                     fields().put(backend.address().bytes().toArray())
                                             .putInt(backend.port() << Short.SIZE))));
         }
-        if (frontend.affinitySeconds() > 0 && entry.kind() != Frontend.Kind.NODE_PORT_OF_PEERS) {
-            taker.accept(
+        if (frontend.affinitySeconds() > 0 && entry.kind() != Frontend.Kind.NODE_PORT_FROM_TUNNEL) {
+            consumer.accept(
                     new ServiceElement(
                             ServiceSet.AFFINITY,
                             v6,
-                            bytes(number(front(entry), frontend.affinitySeconds())),
+                            bytes(number(frontendKey(entry), frontend.affinitySeconds())),
                             Bytes.EMPTY));
         }
         for (var pod : frontend.hairpins()) {
             var address = pod.bytes().toArray();
-            taker.accept(
+            consumer.accept(
                     new ServiceElement(
                             ServiceSet.HAIRPINS,
                             v6,
-                            bytes(front(entry).put(address).put(address)),
+                            bytes(frontendKey(entry).put(address).put(address)),
                             Bytes.EMPTY));
         }
     }
 
     /**
-     * Returns the number of a frontend's backends that receive connections, which is at most {@link #DRAWS}.
+     * Returns the number of a frontend's backends that receive connections, which is at most {@link
+     * #MAX_BACKENDS}.
      */
-    static int count(Frontend frontend) {
-        return Math.min(frontend.backends().size(), DRAWS);
+    static int backendCount(Frontend frontend) {
+        return Math.min(frontend.backends().size(), MAX_BACKENDS);
     }
 
-    /**
-     * Returns this element without its map value, for detecting duplicate keys within a set.
-     */
-    ServiceElement keyAlone() {
+    /** Returns this element without its map value, for detecting duplicate keys within a set. */
+    ServiceElement keyOnly() {
         return new ServiceElement(set, v6, key, Bytes.EMPTY);
     }
 
-    private static ByteBuffer front(Frontend.Entry entry) {
+    private static ByteBuffer frontendKey(Frontend.Entry entry) {
         return port(address(entry), entry);
     }
 
     /**
-     * Encodes the address of a frontend. NodePorts use a placeholder address: all zeros, or all ones for the variant with node-local backends only.
+     * Encodes the address of a frontend. NodePorts use a placeholder address: all zeros, or all
+     * ones for the variant with node-local backends only.
      */
     private static ByteBuffer address(Frontend.Entry entry) {
         var address = entry.address().bytes().toArray();
         switch (entry.kind()) {
             case CLUSTER_IP, HOST_PORT -> {}
             case NODE_PORT -> Arrays.fill(address, (byte) 0);
-            case NODE_PORT_OF_PEERS, NODE_PORT_OF_STRANGERS -> Arrays.fill(address, (byte) -1);
+            case NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL -> Arrays.fill(address, (byte) -1);
         }
         return fields().put(address);
     }

@@ -18,43 +18,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which Service rules were written and how nft(8) listed them afterwards, to detect later changes.
- * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing rather than with the source script. If the fingerprint is missing, the rules are written once more, which interrupts no connections.
+ * Records which Service rules were written and how nft(8) listed them afterwards, to detect later
+ * changes.
+ *
+ * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing
+ * rather than with the source script. If the fingerprint is missing, the rules are written once
+ * more, which interrupts no connections.
  */
 final class ServiceFingerprint {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceFingerprint.class);
-    private static final int LENGTH_MAX = 64 * 1024;
+    private static final int MAX_FILE_BYTES = 64 * 1024;
 
     private final Path file;
     private @Nullable String text;
 
-    ServiceFingerprint(Path stateFolder) {
-        this.file = stateFolder.resolve("services.seal");
+    ServiceFingerprint(Path stateDir) {
+        this.file = stateDir.resolve("services.seal");
     }
 
     void write(ServiceRules rules, String listing) {
         text = text(rules, listing);
         try {
             AtomicFile.write(file, text);
-        } catch (IOException full) {
-            LOG.debug("failed to save the fingerprint of the service rules; they will be" + " rewritten at the next start", full);
+        } catch (IOException failure) {
+            LOG.debug(
+                    "failed to save the fingerprint of the service rules; they will be"
+                            + " rewritten at the next start",
+                    failure);
         }
     }
 
     /**
-     * Returns the installed rules, or null if they have been modified, were written by a different release, or use a different base configuration.
+     * Returns the installed rules, or null if they have been modified, were written by a different
+     * release, or use a different base configuration.
      */
-    @Nullable ServiceRules standing(ServiceBaseConfig ground, String listing) throws IOException {
-        var sealed =
+    @Nullable ServiceRules installedRules(ServiceBaseConfig baseConfig, String listing)
+            throws IOException {
+        var recorded =
                 text != null
                         ? text
-                        : Files.exists(file) ? BoundedFile.beginning(file, LENGTH_MAX) : "";
-        var lines = sealed.lines().toList();
+                        : Files.exists(file) ? BoundedFile.head(file, MAX_FILE_BYTES) : "";
+        var lines = recorded.lines().toList();
         var rules =
                 lines.size() < 3
                         ? null
-                        : new ServiceRules(ground, numbers(lines.get(0)), numbers(lines.get(1)));
-        return rules != null && text(rules, listing).equals(sealed) ? rules : null;
+                        : new ServiceRules(
+                                baseConfig, numbers(lines.get(0)), numbers(lines.get(1)));
+        return rules != null && text(rules, listing).equals(recorded) ? rules : null;
     }
 
     private static String text(ServiceRules rules, String listing) {

@@ -18,28 +18,38 @@ import java.util.stream.Stream;
 
 /**
  * Renders the chains of the Service table as nft(8) text.
- * <p>There are no per-Service chains and no verdict maps, so the kernel does not revalidate the rules when elements change. No packet marks are set, so the marks of other programs are unaffected.
- * @param counts the supported numbers of backends per frontend; each has a rule that matches only frontends with that number
+ *
+ * <p>There are no per-Service chains and no verdict maps, so the kernel does not revalidate the
+ * rules when elements change. No packet marks are set, so the marks of other programs are
+ * unaffected.
+ *
+ * @param counts the supported numbers of backends per frontend; each has a rule that matches only
+ *     frontends with that number
  * @param affinities the supported session affinity timeouts, in seconds
  */
 record ServiceRules(
-        ServiceBaseConfig ground, SortedSet<Integer> counts, SortedSet<Integer> affinities) {
+        ServiceBaseConfig baseConfig, SortedSet<Integer> counts, SortedSet<Integer> affinities) {
     private static final String TRANSPORTS = "meta l4proto { tcp, udp, sctp }";
     private static final String PORT = "meta l4proto . th dport";
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
 
     /**
-     * The backend count up to which rules always exist, so that most Service changes need no rule update.
+     * The backend count up to which rules always exist, so that most Service changes need no rule
+     * update.
      */
-    private static final int USUAL = 6;
+    private static final int PREALLOCATED_COUNTS = 6;
 
     ServiceRules {
-        counts = positive(Stream.concat(counts.stream(), IntStream.rangeClosed(1, USUAL).boxed()));
+        counts =
+                positive(
+                        Stream.concat(
+                                counts.stream(),
+                                IntStream.rangeClosed(1, PREALLOCATED_COUNTS).boxed()));
         affinities = positive(affinities.stream());
     }
 
-    boolean serve(ServiceRules other) {
-        return ground.equals(other.ground)
+    boolean covers(ServiceRules other) {
+        return baseConfig.equals(other.baseConfig)
                 && counts.containsAll(other.counts)
                 && affinities.containsAll(other.affinities);
     }
@@ -59,7 +69,8 @@ record ServiceRules(
     }
 
     /**
-     * Returns a script that creates any missing sets and replaces all rules in the table with these rules.
+     * Returns a script that creates any missing sets and replaces all rules in the table with these
+     * rules.
      */
     String script() {
         var text =
@@ -77,23 +88,25 @@ record ServiceRules(
 
     SequencedMap<String, List<String>> chains() {
         var chains = new LinkedHashMap<String, List<String>>();
-        arriving(chains);
-        leaving(chains);
-        refusing(chains);
+        addDnatChains(chains);
+        addSnatChains(chains);
+        addRejectChains(chains);
         return chains;
     }
 
     /**
-     * Adds the DNAT chains. Each backend map is looked up twice, because a packet can pass the rule for the new backend count just before an update, and the rule for the old count just after it.
+     * Adds the DNAT chains. Each backend map is looked up twice, because a packet can pass the rule
+     * for the new backend count just before an update, and the rule for the old count just after
+     * it.
      */
-    private void arriving(Map<String, List<String>> chains) {
-        draws(chains, "draw", "IP daddr");
-        draws(chains, "draw_any", "IP daddr & NONE");
-        draws(chains, "draw_own", "IP daddr | HIGHEST");
+    private void addDnatChains(Map<String, List<String>> chains) {
+        addBackendChain(chains, "draw", "IP daddr");
+        addBackendChain(chains, "draw_any", "IP daddr & NONE");
+        addBackendChain(chains, "draw_own", "IP daddr | HIGHEST");
         var client = "SHORT(IP saddr) . SHORT(IP daddr) . " + PORT;
         chains.put(
                 "again",
-                sticky(
+                affinityRules(
                         "IP daddr",
                         PORT,
                         _ ->
@@ -105,7 +118,7 @@ record ServiceRules(
                 "node_port",
                 lines(
                         List.of("jump again", "iifname " + tunnels() + " goto own_port"),
-                        each(
+                        perFamily(
                                 "iifname != "
                                         + bridge()
                                         + " fib saddr type != local FAMILY "
@@ -115,43 +128,44 @@ record ServiceRules(
         chains.put(
                 "services",
                 lines(
-                        each("IP daddr RANGES goto cluster_ip"),
+                        perFamily("IP daddr RANGES goto cluster_ip"),
                         List.of(
                                 "ip daddr 127.0.0.0/8 return",
                                 "ip6 daddr ::1 return",
                                 "fib daddr type != local return",
                                 "iifname " + tunnels() + " jump draw"),
-                        each("FAMILY " + PORT + " @node_portsN goto node_port")));
+                        perFamily("FAMILY " + PORT + " @node_portsN goto node_port")));
         // Run before kube-proxy's chains.
         chains.put("prerouting", List.of(hook("nat", "prerouting", -110), "jump services"));
         chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
     }
 
-    private void draws(Map<String, List<String>> chains, String name, String address) {
+    private void addBackendChain(Map<String, List<String>> chains, String name, String address) {
         var rules = new ArrayList<String>();
         for (var protocol : List.of("tcp", "udp", "sctp")) {
             for (int count : counts) {
                 rules.addAll(
-                        each(
+                        perFamily(
                                 "meta l4proto %s dnat IP to %s . %1$s dport . numgen random mod %d offset %d map @to_%1$sN"
                                         .formatted(
                                                 protocol,
                                                 address,
                                                 count,
-                                                count * ServiceElement.DRAWS)));
+                                                count * ServiceElement.MAX_BACKENDS)));
             }
         }
         chains.put(name, rules);
     }
 
     /**
-     * Adds the SNAT chains. SNAT is needed because replies must return through this node, and tunnels accept only pod addresses.
+     * Adds the SNAT chains. SNAT is needed because replies must return through this node, and
+     * tunnels accept only pod addresses.
      */
-    private void leaving(Map<String, List<String>> chains) {
+    private void addSnatChains(Map<String, List<String>> chains) {
         var client = "SHORT(IP saddr) . SHORT(ct original IP daddr) . " + ORIGINAL_PORT;
         chains.put(
                 "remember",
-                sticky(
+                affinityRules(
                         "ct original IP daddr",
                         ORIGINAL_PORT,
                         seconds ->
@@ -161,8 +175,8 @@ record ServiceRules(
                 "source",
                 lines(
                         List.of("jump remember"),
-                        each("IP saddr != PODS oifname " + tunnels() + " snat IP to GATEWAY"),
-                        each(
+                        perFamily("IP saddr != PODS oifname " + tunnels() + " snat IP to GATEWAY"),
+                        perFamily(
                                 "IP saddr != PODS oifname "
                                         + bridge()
                                         + " fib saddr type local snat IP to GATEWAY"),
@@ -170,38 +184,39 @@ record ServiceRules(
                                 "oifname != "
                                         + names(
                                                 Stream.concat(
-                                                        ground.tunnels().stream(),
-                                                        Stream.of("lo", ground.bridge())))
+                                                        baseConfig.tunnels().stream(),
+                                                        Stream.of("lo", baseConfig.bridge())))
                                         + " masquerade",
                                 // This matches only if bridged packets bypass netfilter, in which
                                 // case replies would bypass it too.
                                 "iifname %s oifname %1$s masquerade".formatted(bridge())),
-                        each(
+                        perFamily(
                                 TRANSPORTS
                                         + " ct original IP daddr . "
                                         + ORIGINAL_PORT
                                         + " . IP saddr . IP daddr @hairpinsN masquerade")));
-        var ofNodePort =
+        var nodePortMatch =
                 "ct status dnat FAMILY " + TRANSPORTS + " " + ORIGINAL_PORT + " @node_portsN ";
         chains.put(
                 "postrouting",
                 lines(
                         List.of(hook("nat", "postrouting", 90)),
-                        each("ct status dnat ct original IP daddr RANGES goto source"),
-                        each(ofNodePort + "jump source"),
-                        each(ofNodePort + "IP saddr PODS IP daddr PODS masquerade")));
+                        perFamily("ct status dnat ct original IP daddr RANGES goto source"),
+                        perFamily(nodePortMatch + "jump source"),
+                        perFamily(nodePortMatch + "IP saddr PODS IP daddr PODS masquerade")));
         chains.put("input", List.of(hook("nat", "input", 90), "ct status dnat jump remember"));
     }
 
     /**
-     * Returns the rules that run a statement for frontends with session affinity, for each affinity timeout.
+     * Returns the rules that run a statement for frontends with session affinity, for each affinity
+     * timeout.
      */
-    private List<String> sticky(String address, String port, IntFunction<String> statement) {
+    private List<String> affinityRules(String address, String port, IntFunction<String> statement) {
         var rules = new ArrayList<String>();
         for (int seconds : affinities) {
             for (var mask : List.of("", " & NONE")) {
                 rules.addAll(
-                        each(
+                        perFamily(
                                 "%s %s . %s . numgen inc mod 1 offset %d @affinityN %s"
                                         .formatted(
                                                 TRANSPORTS,
@@ -215,9 +230,11 @@ record ServiceRules(
     }
 
     /**
-     * Adds the chains that reject connections to Services without backends. They run before the packet filter, which would drop the packets without a reply. SCTP reacts only to ICMP protocol-unreachable (RFC 9260, appendix C).
+     * Adds the chains that reject connections to Services without backends. They run before the
+     * packet filter, which would drop the packets without a reply. SCTP reacts only to ICMP
+     * protocol-unreachable (RFC 9260, appendix C).
      */
-    private void refusing(Map<String, List<String>> chains) {
+    private void addRejectChains(Map<String, List<String>> chains) {
         chains.put(
                 "refuse",
                 List.of(
@@ -231,8 +248,8 @@ record ServiceRules(
                             List.of(hook("filter", hook, -10)),
                             // Drop invalid TCP segments. They are not translated, and a reset would
                             // abort their connection.
-                            each("IP daddr RANGES meta l4proto tcp ct state invalid drop"),
-                            each("IP daddr RANGES goto refuse")));
+                            perFamily("IP daddr RANGES meta l4proto tcp ct state invalid drop"),
+                            perFamily("IP daddr RANGES goto refuse")));
         }
         chains.put(
                 "refuse_input",
@@ -243,17 +260,18 @@ record ServiceRules(
                                 "ct status dnat return",
                                 "ip daddr 127.0.0.0/8 return",
                                 "ip6 daddr ::1 return"),
-                        each("FAMILY " + PORT + " @node_portsN goto refuse")));
+                        perFamily("FAMILY " + PORT + " @node_portsN goto refuse")));
     }
 
     /**
-     * Expands a rule template for each address family that has both a pod gateway and Service CIDRs.
+     * Expands a rule template for each address family that has both a pod gateway and Service
+     * CIDRs.
      */
-    private List<String> each(String line) {
+    private List<String> perFamily(String line) {
         var lines = new ArrayList<String>();
-        for (var gateway : ground.gateways()) {
+        for (var gateway : baseConfig.gateways()) {
             boolean v6 = gateway.isV6();
-            var ranges = ground.ranges().stream().filter(cidr -> cidr.isV6() == v6).toList();
+            var ranges = baseConfig.ranges().stream().filter(cidr -> cidr.isV6() == v6).toList();
             if (!ranges.isEmpty()) {
                 lines.add(
                         line.replaceAll("(@[a-z_]+)N", v6 ? "$16" : "$14")
@@ -267,11 +285,11 @@ record ServiceRules(
                                         "HIGHEST",
                                         v6 ? "ffff:".repeat(7) + "ffff" : "255.255.255.255")
                                 .replace("GATEWAY", gateway.toString())
-                                .replace("RANGES", all(ranges.stream()))
+                                .replace("RANGES", anonymousSet(ranges.stream()))
                                 .replace(
                                         "PODS",
-                                        all(
-                                                Cidr.merged(ground.pods()).stream()
+                                        anonymousSet(
+                                                Cidr.merged(baseConfig.pods()).stream()
                                                         .filter(cidr -> cidr.isV6() == v6))));
             }
         }
@@ -279,18 +297,18 @@ record ServiceRules(
     }
 
     private String bridge() {
-        return '"' + ground.bridge() + '"';
+        return '"' + baseConfig.bridge() + '"';
     }
 
     private String tunnels() {
-        return names(ground.tunnels().stream());
+        return names(baseConfig.tunnels().stream());
     }
 
     private static String names(Stream<String> devices) {
-        return all(devices.map(name -> '"' + name + '"'));
+        return anonymousSet(devices.map(name -> '"' + name + '"'));
     }
 
-    private static String all(Stream<?> elements) {
+    private static String anonymousSet(Stream<?> elements) {
         return elements.map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
     }
 

@@ -6,42 +6,36 @@ import io.selvedge.plan.service.Frontend;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * The sets and maps in the Service table. Each exists once for IPv4 and once for IPv6.
- */
+/** The sets and maps in the Service table. Each exists once for IPv4 and once for IPv6. */
 enum ServiceSet {
     /**
-     * Maps a TCP frontend and a random backend index to a backend. Each protocol has its own map, because nft rejects rules that use an existing map with protocol-independent ports.
+     * Maps a TCP frontend and a random backend index to a backend. Each protocol has its own map,
+     * because nft rejects rules that use an existing map with protocol-independent ports.
      */
-    TO_TCP("map", endpoints("tcp")),
-    TO_UDP("map", endpoints("udp")),
-    TO_SCTP("map", endpoints("sctp")),
-    /**
-     * The frontends that have session affinity, each with its timeout in seconds.
-     */
+    TO_TCP("map", backendMapType("tcp")),
+    TO_UDP("map", backendMapType("udp")),
+    TO_SCTP("map", backendMapType("sctp")),
+    /** The frontends that have session affinity, each with its timeout in seconds. */
     AFFINITY("set", "typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
     NODE_PORTS("set", "type inet_proto . inet_service"),
-    /**
-     * The NodePorts whose external traffic policy is Local.
-     */
+    /** The NodePorts whose external traffic policy is Local. */
     LOCAL_PORTS("set", "type inet_proto . inet_service"),
     /**
-     * The combinations of a frontend and a local backend pod, used to detect a pod that connects to itself through a Service.
+     * The combinations of a frontend and a local backend pod, used to detect a pod that connects to
+     * itself through a Service.
      */
     HAIRPINS("set", "type ADDRESS . inet_proto . inet_service . ADDRESS . ADDRESS"),
     /**
-     * Maps a client and a frontend to the selected backend address, for session affinity. The packet path fills this map and the next two. Keys are limited to 16 bytes, so IPv6 addresses are hashed.
+     * Maps a client and a frontend to the selected backend address, for session affinity. The
+     * packet path fills this map and the next two. Keys are limited to 16 bytes, so IPv6 addresses
+     * are hashed.
      */
-    CLIENTS("map", remembered("IP daddr")),
-    CLIENT_PORTS("map", remembered("th dport")),
-    /**
-     * Maps a session affinity key to the frontend address that the client connected to.
-     */
-    CLIENT_FRONTS("map", remembered("IP daddr"));
+    CLIENTS("map", affinityMapType("IP daddr")),
+    CLIENT_PORTS("map", affinityMapType("th dport")),
+    /** Maps a session affinity key to the frontend address that the client connected to. */
+    CLIENT_FRONTS("map", affinityMapType("IP daddr"));
 
-    /**
-     * The sets whose elements come from the plan rather than from the packet path.
-     */
+    /** The sets whose elements come from the plan rather than from the packet path. */
     static final List<ServiceSet> PLANNED =
             List.of(TO_TCP, TO_UDP, TO_SCTP, AFFINITY, NODE_PORTS, LOCAL_PORTS, HAIRPINS);
 
@@ -61,18 +55,18 @@ enum ServiceSet {
         };
     }
 
-    private static String endpoints(String protocol) {
+    private static String backendMapType(String protocol) {
         return "typeof IP daddr . %s dport . numgen random mod 1 : IP daddr . %1$s dport"
                 .formatted(protocol);
     }
 
-    private static String remembered(String what) {
+    private static String affinityMapType(String valueType) {
         return "typeof SHORT . SHORT . meta l4proto . th dport : "
-                + what
+                + valueType
                 + "; flags dynamic, timeout; size 65536";
     }
 
-    String in(boolean v6) {
+    String nftName(boolean v6) {
         return name().toLowerCase(Locale.ROOT) + (v6 ? 6 : 4);
     }
 
@@ -80,7 +74,7 @@ enum ServiceSet {
         return "%s %s { %s; }"
                 .formatted(
                         kind,
-                        in(v6),
+                        nftName(v6),
                         type.replace("SHORT", v6 ? "numgen random mod 1" : "ip daddr")
                                 .replace("IP", v6 ? "ip6" : "ip")
                                 .replace("ADDRESS", v6 ? "ipv6_addr" : "ipv4_addr"));

@@ -3,12 +3,12 @@
 package io.selvedge.driver.nft.service;
 
 import static io.selvedge.driver.testing.EchoServer.REFUSED;
-import static io.selvedge.driver.testing.EchoServer.SILENT;
+import static io.selvedge.driver.testing.EchoServer.TIMED_OUT;
 import static io.selvedge.plan.service.Frontend.Kind.CLUSTER_IP;
 import static io.selvedge.plan.service.Frontend.Kind.HOST_PORT;
 import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT;
-import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_OF_PEERS;
-import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_OF_STRANGERS;
+import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_EXTERNAL;
+import static io.selvedge.plan.service.Frontend.Kind.NODE_PORT_FROM_TUNNEL;
 import static io.selvedge.plan.service.Frontend.Protocol.SCTP;
 import static io.selvedge.plan.service.Frontend.Protocol.TCP;
 import static io.selvedge.plan.service.Frontend.Protocol.UDP;
@@ -47,19 +47,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the effect of the nftables service table on real connections, with the real filter installed.
+ * Tests the effect of the nftables service table on real connections, with the real filter
+ * installed.
  */
 @Tag("kernel")
 class ServiceTableNetnsIT extends ServiceTableContract {
     private static final String VIP = "10.96.0.5";
     private static final String GATEWAY = "10.244.1.1";
 
-    private final ServedHost host = new ServedHost();
+    private final ServiceTestTopology host = new ServiceTestTopology();
     @TempDir private Path state;
     private NftServiceTable table;
 
     @BeforeEach
-    void build() throws IOException {
+    void setUp() throws IOException {
         host.build(state);
         table = open();
     }
@@ -91,8 +92,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
-    void podsAndTheHostReachAllKindsOfEndpointsOfBothFamilies() throws IOException {
-        hold(
+    void podsAndHostReachAllEndpointKindsInBothFamilies() throws IOException {
+        syncAll(
                 tcp(VIP, "10.244.1.10", "10.244.1.11", "10.244.2.10", "192.0.2.1", "192.0.2.2"),
                 tcp("fd96::5", "fd44:0:0:1::10", "fd44:0:0:1::11", "fd44:0:0:2::10"),
                 tcp("10.100.0.5", "10.244.2.11"));
@@ -122,25 +123,25 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         "192.0.2.2 sees 192.0.2.1");
         assertThat(calls(host.node, "fd96::5", 80, 60))
                 .hasSize(3)
-                .allSatisfy((said, _) -> assertThat(said).endsWith("sees fd44:0:0:1::1"));
+                .allSatisfy((response, _) -> assertThat(response).endsWith("sees fd44:0:0:1::1"));
         assertThat(host.node.inside(() -> EchoServer.connect("192.0.2.1", "10.100.0.5", 80)))
                 .isEqualTo("10.244.2.11 sees 10.244.1.1");
     }
 
     @Test
-    void whereTheBridgeHidesPacketsFromNetfilterAnswersStillComeBack() throws IOException {
+    void repliesArriveWhenBridgeNetfilterIsDisabled() throws IOException {
         host.node.exec("sysctl -q -w net.bridge.bridge-nf-call-iptables=0");
-        hold(tcp(VIP, "10.244.1.10", "10.244.1.11"));
+        syncAll(tcp(VIP, "10.244.1.10", "10.244.1.11"));
         assertThat(calls(host.pod, VIP, 80, 40))
                 .containsOnlyKeys("10.244.1.10 sees 10.244.1.1", "10.244.1.11 sees 10.244.1.1");
     }
 
     @Test
-    void aNodePortGoesByItsPolicyAndLeadsFromNoTunnelIntoAnother() throws IOException {
+    void nodePortFollowsTrafficPolicyAndNeverForwardsTunnelToTunnel() throws IOException {
         var any = frontend(NODE_PORT, GATEWAY, TCP, 30080, 0, "10.244.1.11", "10.244.2.10");
-        var own = frontend(NODE_PORT_OF_PEERS, GATEWAY, TCP, 30080, 0, "10.244.1.11");
-        var six = frontend(NODE_PORT, "fd44:0:0:1::1", TCP, 30080, 0, "fd44:0:0:2::10");
-        hold(any, own, six, frontend(HOST_PORT, GATEWAY, TCP, 8080, 0, "192.0.2.1"));
+        var own = frontend(NODE_PORT_FROM_TUNNEL, GATEWAY, TCP, 30080, 0, "10.244.1.11");
+        var ipv6 = frontend(NODE_PORT, "fd44:0:0:1::1", TCP, 30080, 0, "fd44:0:0:2::10");
+        syncAll(any, own, ipv6, frontend(HOST_PORT, GATEWAY, TCP, 8080, 0, "192.0.2.1"));
         assertThat(calls(host.lan, "192.0.2.1", 30080, 40))
                 .containsOnlyKeys("10.244.1.11 sees 192.0.2.2", "10.244.2.10 sees 10.244.1.1");
         assertThat(calls(host.lan, "2001:db8::1", 30080, 1))
@@ -153,31 +154,33 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
         table.change(
                 List.of(),
-                List.of(frontend(NODE_PORT_OF_STRANGERS, GATEWAY, TCP, 30080, 0, "10.244.1.11")));
+                List.of(frontend(NODE_PORT_EXTERNAL, GATEWAY, TCP, 30080, 0, "10.244.1.11")));
         assertThat(calls(host.lan, "192.0.2.1", 30080, 20))
                 .containsOnlyKeys("10.244.1.11 sees 192.0.2.2");
-        for (var inside : List.of(host.pod, host.mate, host.node)) {
+        for (var inside : List.of(host.pod, host.secondPod, host.node)) {
             assertThat(calls(inside, "192.0.2.1", 30080, 40).keySet())
-                    .map(said -> said.split(" ", -1)[0])
+                    .map(response -> response.split(" ", -1)[0])
                     .containsExactlyInAnyOrder("10.244.1.11", "10.244.2.10");
         }
     }
 
     @Test
-    void theFilterStillKeepsStrangersApart() throws IOException {
-        hold(tcp(VIP, "10.244.3.10"), frontend(NODE_PORT, GATEWAY, TCP, 30080, 0, "10.244.3.10"));
-        assertThat(calls(host.pod, VIP, 80, 1)).containsOnlyKeys(SILENT);
-        assertThat(calls(host.lan, "192.0.2.1", 30080, 1)).containsOnlyKeys(SILENT);
+    void filterBlocksEndpointOfUnauthorizedPeer() throws IOException {
+        syncAll(
+                tcp(VIP, "10.244.3.10"),
+                frontend(NODE_PORT, GATEWAY, TCP, 30080, 0, "10.244.3.10"));
+        assertThat(calls(host.pod, VIP, 80, 1)).containsOnlyKeys(TIMED_OUT);
+        assertThat(calls(host.lan, "192.0.2.1", 30080, 1)).containsOnlyKeys(TIMED_OUT);
     }
 
     @Test
-    void withoutAnEndpointAllIsRefusedAtOnce() throws IOException {
-        hold(tcp(VIP), frontend(NODE_PORT, GATEWAY, TCP, 8080, 0));
+    void rejectsConnectionsToServiceWithoutEndpoints() throws IOException {
+        syncAll(tcp(VIP), frontend(NODE_PORT, GATEWAY, TCP, 8080, 0));
         for (var address : List.of(VIP, "10.96.9.9", "fd96::5")) {
             assertThat(calls(host.pod, address, 80, 20)).as(address).containsOnlyKeys(REFUSED);
             assertThat(calls(host.node, address, 80, 20)).as(address).containsOnlyKeys(REFUSED);
-            try (var flow = host.pod.inside(() -> EchoServer.flow(address, 53))) {
-                assertThat(EchoServer.ask(flow)).as(address).isEqualTo(REFUSED);
+            try (var flow = host.pod.inside(() -> EchoServer.udpFlow(address, 53))) {
+                assertThat(EchoServer.query(flow)).as(address).isEqualTo(REFUSED);
             }
         }
         assertThat(calls(host.lan, "192.0.2.1", 8080, 1))
@@ -186,8 +189,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
-    void aSegmentOfNoConnectionIsNotAnsweredByAReset() throws IOException {
-        hold(tcp(VIP, "10.244.2.10"));
+    void doesNotResetUntrackedTcpSegment() throws IOException {
+        syncAll(tcp(VIP, "10.244.2.10"));
         host.pod.exec(
                 "nft -f -",
                 "table ip seen { chain in { type filter hook prerouting priority raw; tcp flags & rst == rst counter; }; }\n");
@@ -213,7 +216,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
-    void aUdpFlowEndsWithItsEndpointAlsoWithTheLastAndNotBefore() throws IOException {
+    void keepsUdpFlowUntilItsEndpointIsRemoved() throws IOException {
         var first = udp("10.244.2.10");
         var draining =
                 udp("10.244.2.11").stream()
@@ -226,26 +229,26 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                                         0,
                                         List.of()))
                         .toList();
-        table.hold(GROUND, first::forEach);
-        try (var ofPod = host.pod.inside(() -> EchoServer.flow(VIP, 53));
-                var ofLan = host.lan.inside(() -> EchoServer.flow("192.0.2.1", 30053))) {
-            Supplier<List<String>> answerers =
+        table.sync(BASE_CONFIG, first::forEach);
+        try (var podFlow = host.pod.inside(() -> EchoServer.udpFlow(VIP, 53));
+                var lanFlow = host.lan.inside(() -> EchoServer.udpFlow("192.0.2.1", 30053))) {
+            Supplier<List<String>> responders =
                     () ->
-                            Stream.of(ofPod, ofLan)
-                                    .map(flow -> EchoServer.ask(flow).split(" ", -1)[0])
+                            Stream.of(podFlow, lanFlow)
+                                    .map(flow -> EchoServer.query(flow).split(" ", -1)[0])
                                     .distinct()
                                     .toList();
-            assertThat(answerers.get()).containsExactly("10.244.2.10");
+            assertThat(responders.get()).containsExactly("10.244.2.10");
             table.change(first, draining);
-            assertThat(answerers.get()).containsExactly("10.244.2.10");
+            assertThat(responders.get()).containsExactly("10.244.2.10");
             table.change(draining, udp("10.244.2.11"));
-            assertThat(answerers.get()).containsExactly("10.244.2.11");
+            assertThat(responders.get()).containsExactly("10.244.2.11");
             table.change(udp("10.244.2.11"), udp());
-            assertThat(answerers.get()).containsExactly(REFUSED);
+            assertThat(responders.get()).containsExactly(REFUSED);
             table.change(udp(), first);
-            assertThat(answerers.get()).containsExactly("10.244.2.10");
-            hold();
-            assertThat(answerers.get())
+            assertThat(responders.get()).containsExactly("10.244.2.10");
+            syncAll();
+            assertThat(responders.get())
                     .as("after a full sync removed the service, as after a restart")
                     .containsExactly(REFUSED);
         }
@@ -262,44 +265,51 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         "10.96.0.5, 10.244.2.10 10.244.1.11 192.0.2.1",
         "fd96::5, fd44:0:0:2::10 fd44:0:0:1::11 fd44:0:0:1::10"
     })
-    void aClientStaysWithItsEndpointUntilThatGoesOrItsTimeIsOver(String address, String endpoints)
+    void keepsSessionAffinityUntilEndpointRemovalOrTimeout(String address, String endpoints)
             throws IOException {
-        var left = new ArrayList<>(List.of(endpoints.split(" ", -1)));
+        var remaining = new ArrayList<>(List.of(endpoints.split(" ", -1)));
         Function<Integer, Frontend> sticky =
                 seconds ->
                         frontend(
-                                CLUSTER_IP, address, TCP, 80, seconds, left.toArray(String[]::new));
+                                CLUSTER_IP,
+                                address,
+                                TCP,
+                                80,
+                                seconds,
+                                remaining.toArray(String[]::new));
         var all = sticky.apply(600);
-        hold(all);
+        syncAll(all);
         var first = calls(host.pod, address, 80, 30).keySet();
         assertThat(first).hasSize(1);
-        assertThat(hold(all)).isZero();
+        assertThat(syncAll(all)).isZero();
 
-        var given = first.iterator().next().split(" ", -1)[0];
-        left.remove(left.get(left.getFirst().equals(given) ? 1 : 0));
+        var chosen = first.iterator().next().split(" ", -1)[0];
+        remaining.remove(remaining.get(remaining.getFirst().equals(chosen) ? 1 : 0));
         var fewer = sticky.apply(600);
         table.change(List.of(all), List.of(fewer));
-        assertThat(calls(host.pod, address, 80, 30).keySet()).as("after a different endpoint was removed").isEqualTo(first);
-        left.remove(given);
+        assertThat(calls(host.pod, address, 80, 30).keySet())
+                .as("after a different endpoint was removed")
+                .isEqualTo(first);
+        remaining.remove(chosen);
         var last = sticky.apply(1);
         table.change(List.of(fewer), List.of(last));
         assertThat(calls(host.pod, address, 80, 1).keySet())
                 .singleElement()
                 .asString()
-                .startsWith(left.getFirst());
-        var remembered =
+                .startsWith(remaining.getFirst());
+        var listAffinityMap =
                 "nft list map "
                         + NftServiceTable.TABLE
                         + " "
-                        + ServiceSet.CLIENTS.in(address.contains(":"));
-        assertThat(host.node.exec(remembered)).contains("expires");
-        await().untilAsserted(
-                        () -> assertThat(host.node.exec(remembered)).doesNotContain("expires"));
+                        + ServiceSet.CLIENTS.nftName(address.contains(":"));
+        assertThat(host.node.exec(listAffinityMap)).contains("expires");
+        await().untilAsserted(() ->
+                assertThat(host.node.exec(listAffinityMap)).doesNotContain("expires"));
     }
 
     @Test
-    void aClientOfANodePortStaysToo() throws IOException {
-        hold(
+    void keepsSessionAffinityForNodePort() throws IOException {
+        syncAll(
                 frontend(
                         NODE_PORT,
                         GATEWAY,
@@ -312,15 +322,13 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         "10.244.2.11"));
         assertThat(calls(host.lan, "192.0.2.1", 30080, 30))
                 .hasSize(1)
-                .doesNotContainKeys(REFUSED, SILENT);
+                .doesNotContainKeys(REFUSED, TIMED_OUT);
     }
 
-    /**
-     * Sends raw packets, because the kernel may have no SCTP support.
-     */
+    /** Sends raw packets, because the kernel may have no SCTP support. */
     @Test
-    void anInitOfSctpIsTranslatedOrRefusedAsSctpHeeds() throws IOException {
-        hold(frontend(CLUSTER_IP, VIP, SCTP, 80, 0, "10.244.2.10"));
+    void translatesSctpInitOrRejectsWithProtocolUnreachable() throws IOException {
+        syncAll(frontend(CLUSTER_IP, VIP, SCTP, 80, 0, "10.244.2.10"));
         host.peer.exec(
                 "nft -f -",
                 "table ip seen { chain in { type filter hook prerouting priority raw; ip daddr 10.244.2.10 sctp dport 8080 counter drop; }; }\n");
@@ -357,10 +365,10 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
-    void noConnectionFailsWhileEndpointsChangeOrRulesAreWrittenAnew() throws Exception {
+    void noConnectionFailsDuringEndpointChangesOrRuleRewrite() throws Exception {
         var all = List.of("10.244.1.11", "10.244.2.10", "10.244.2.11", "192.0.2.1", "192.0.2.2");
-        var standing = tcp(VIP, all.getFirst());
-        hold(standing);
+        var current = tcp(VIP, all.getFirst());
+        syncAll(current);
         var calls =
                 CompletableFuture.supplyAsync(
                         () -> calls(host.pod, VIP, 80, 10_000), Thread.ofPlatform()::start);
@@ -373,18 +381,20 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                                     .distinct()
                                     .mapToObj(all::get)
                                     .toArray(String[]::new));
-            table.change(List.of(standing), List.of(next));
-            standing = next;
+            table.change(List.of(current), List.of(next));
+            current = next;
             if (changes % 500 == 0) {
                 Files.delete(state.resolve("services.seal"));
                 table.close();
                 table = open();
-                assertThat(hold(standing)).as("rules are rewritten, as after an upgrade").isEqualTo(1);
+                assertThat(syncAll(current))
+                        .as("rules are rewritten, as after an upgrade")
+                        .isEqualTo(1);
             }
         }
         assertThat(calls.get().keySet())
                 .as("responses during %d changes", changes)
-                .allMatch(said -> said.contains(" sees "));
+                .allMatch(response -> response.contains(" sees "));
     }
 
     @ParameterizedTest
@@ -399,43 +409,43 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 "add element %s to_tcp4 { 10.96.0.5 . 80 . 10000 : 10.244.3.10 . 1 }",
                 "flush table %s; delete set %1$s hairpins6"
             })
-    void whateverAnotherDoesToTheTableIsUndone(String deed) throws IOException {
-        var till = tcp(VIP, "10.244.2.10", "10.244.2.11");
-        hold(till);
-        host.node.exec("nft -f -", deed.formatted(NftServiceTable.TABLE) + "\n");
-        assertThat(hold(till)).isPositive();
+    void revertsExternalChangesToTable(String command) throws IOException {
+        var service = tcp(VIP, "10.244.2.10", "10.244.2.11");
+        syncAll(service);
+        host.node.exec("nft -f -", command.formatted(NftServiceTable.TABLE) + "\n");
+        assertThat(syncAll(service)).isPositive();
         assertThat(calls(host.pod, VIP, 80, 30))
                 .containsOnlyKeys("10.244.2.10 sees 10.244.1.10", "10.244.2.11 sees 10.244.1.10");
         table.close();
         table = open();
-        assertThat(hold(till)).as("changes that a restarted process makes").isZero();
+        assertThat(syncAll(service)).as("changes that a restarted process makes").isZero();
     }
 
     @Test
-    void whatNftListsCanBeLoadedAgain() throws IOException {
+    void worksAfterTableIsSavedAndRestored() throws IOException {
         var sticky = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.1.10", "10.244.2.10");
-        hold(sticky, udp("10.244.2.10").getLast(), tcp("fd96::5", "fd44:0:0:1::10"));
+        syncAll(sticky, udp("10.244.2.10").getLast(), tcp("fd96::5", "fd44:0:0:1::10"));
         calls(host.pod, VIP, 80, 1);
         var saved = host.node.exec("nft list table " + NftServiceTable.TABLE);
         host.node.exec("nft -f -", "delete table " + NftServiceTable.TABLE + "\n" + saved);
-        assertThat(calls(host.pod, VIP, 80, 20)).hasSize(1).doesNotContainKeys(REFUSED, SILENT);
+        assertThat(calls(host.pod, VIP, 80, 20)).hasSize(1).doesNotContainKeys(REFUSED, TIMED_OUT);
     }
 
     @Test
-    void aKubeProxyIsFoundAndLeftAloneAndAnswersSecond() throws IOException {
+    void detectsKubeProxyAndTakesPrecedenceWithoutChangingIt() throws IOException {
         host.node.exec("iptables-nft -t nat -N KUBE-SERVICES");
-        assertThat(table.rival()).contains("iptables, chain KUBE-SERVICES");
+        assertThat(table.conflictingProxy()).contains("iptables, chain KUBE-SERVICES");
         host.node.exec(
                 "nft -f -",
                 "table ip kube-proxy { chain nat { type nat hook prerouting priority dstnat; ip daddr 10.96.0.0/16 tcp dport 80 dnat to 10.244.2.11:8080; }; }\n");
-        var theirs = host.node.exec("nft list table ip kube-proxy");
-        hold(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
+        var kubeProxyTable = host.node.exec("nft list table ip kube-proxy");
+        syncAll(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
 
-        assertThat(table.rival()).contains("table kube-proxy", "Selvedge answers first");
+        assertThat(table.conflictingProxy()).contains("table kube-proxy", "Selvedge answers first");
         assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
         assertThat(calls(host.pod, "10.96.0.6", 80, 1))
                 .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");
-        assertThat(host.node.exec("nft list table ip kube-proxy")).isEqualTo(theirs);
+        assertThat(host.node.exec("nft list table ip kube-proxy")).isEqualTo(kubeProxyTable);
     }
 
     /**
@@ -447,6 +457,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         .limit(times)
                         .collect(
                                 Collectors.groupingBy(
-                                        said -> said, TreeMap::new, Collectors.counting())));
+                                        response -> response,
+                                        TreeMap::new,
+                                        Collectors.counting())));
     }
 }

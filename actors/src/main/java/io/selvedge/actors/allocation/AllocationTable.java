@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.allocation;
+
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordKey;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+
+/**
+ * An immutable table of the fabric addresses, pod CIDRs and keys that are allocated to nodes, which
+ * are identified by uid. The component names are stored in journal snapshots.
+ *
+ * @param fabricCidr the range that contains all fabric addresses
+ * @param addresses the fabric address of each uid
+ * @param given every fabric address that was ever allocated, with the uid of its owner
+ * @param pods the allocated pod CIDRs, which never overlap, with their owners
+ * @param podsByUid the allocated pod CIDRs, indexed by owner
+ * @param claims the intent version of the latest pod CIDR claim of each uid
+ * @param recordKeys every record key that was ever registered, with the uid of its owner, or an
+ *     empty uid for a revoked key whose owner is unknown
+ */
+public record AllocationTable(
+        Cidr fabricCidr,
+        PSortedMap<String, IpAddress> addresses,
+        PSortedMap<IpAddress, String> given,
+        PSortedMap<Cidr, PodCidrOwner> pods,
+        PSortedMap<String, SortedSet<Cidr>> podsByUid,
+        PSortedMap<String, IntentVersion> claims,
+        PSortedMap<RecordKey, String> recordKeys,
+        PSortedMap<IkeKey, String> ikeKeys) {
+    /** The placeholder owner of a revoked key whose node is unknown. No node has this uid. */
+    public static final String NO_OWNER = "";
+
+    /**
+     * The owner of an allocated pod CIDR.
+     *
+     * @param forEver whether the CIDR came from a pod pool, in which case it is never reassigned to
+     *     another node
+     */
+    public record PodCidrOwner(String uid, boolean forEver) {}
+
+    public AllocationTable(Cidr fabricCidr) {
+        this(
+                fabricCidr,
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePMap.empty());
+    }
+
+    public AllocationTable withAddress(String uid, IpAddress address) {
+        if (addresses.containsKey(uid) || given.containsKey(address)) {
+            throw new IllegalArgumentException(
+                    "cannot allocate fabric address "
+                            + address
+                            + ": the address or the node is already assigned");
+        }
+        return new AllocationTable(
+                fabricCidr,
+                addresses.plus(uid, address),
+                given.plus(address, uid),
+                pods,
+                podsByUid,
+                claims,
+                recordKeys,
+                ikeKeys);
+    }
+
+    public AllocationTable withPods(String uid, Collection<Cidr> cidrs, boolean fromPool) {
+        var more = pods;
+        var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));
+        for (var cidr : outermost(cidrs)) {
+            if (overlapping(more, cidr) != null) {
+                throw new IllegalArgumentException(
+                        "pod CIDR " + cidr + " overlaps a CIDR that is already allocated");
+            }
+            more = more.plus(cidr, new PodCidrOwner(uid, fromPool));
+            own.add(cidr);
+        }
+        return with(more, podsByUid.plus(uid, own));
+    }
+
+    private AllocationTable with(
+            PSortedMap<Cidr, PodCidrOwner> newPods, PSortedMap<String, SortedSet<Cidr>> newByUid) {
+        return new AllocationTable(
+                fabricCidr, addresses, given, newPods, newByUid, claims, recordKeys, ikeKeys);
+    }
+
+    /**
+     * Releases the pod CIDRs that a node claimed in its manifest. Pod CIDRs from pools remain
+     * allocated.
+     */
+    public AllocationTable withoutClaims(String uid) {
+        var fewer = pods;
+        for (var cidr : podsOf(uid, false)) {
+            fewer = fewer.minus(cidr);
+        }
+        var own = podsOf(uid, true);
+        return with(fewer, podsByUid.plus(uid, own));
+    }
+
+    /** Replaces the pod CIDRs that a node claims in its manifest with the given CIDRs. */
+    public AllocationTable withClaims(String uid, IntentVersion version, Collection<Cidr> cidrs) {
+        var next = withoutClaims(uid).withPods(uid, cidrs, false);
+        return new AllocationTable(
+                fabricCidr,
+                addresses,
+                given,
+                next.pods(),
+                next.podsByUid(),
+                claims.plus(uid, version),
+                recordKeys,
+                ikeKeys);
+    }
+
+    public AllocationTable withKeys(String uid, NodeKeys keys) {
+        return new AllocationTable(
+                fabricCidr,
+                addresses,
+                given,
+                pods,
+                podsByUid,
+                claims,
+                recordKeys.plus(keys.recordKey(), uid),
+                ikeKeys.plus(keys.ikeKey(), uid));
+    }
+
+    public AllocationTable withRevokedKey(RecordKey key) {
+        return new AllocationTable(
+                fabricCidr,
+                addresses,
+                given,
+                pods,
+                podsByUid,
+                claims,
+                recordKeys.plus(key, NO_OWNER),
+                ikeKeys);
+    }
+
+    /**
+     * Returns the fabric address that follows the highest allocated address, or null if the fabric
+     * CIDR is exhausted.
+     */
+    public @Nullable IpAddress nextAddress(long first) {
+        long next = given.isEmpty() ? first : Math.max(first, fabricCidr.index(last()) + 1);
+        // The last address of a prefix is the broadcast address.
+        return next < fabricCidr.blocks(fabricCidr.base().bits()) - 1
+                ? fabricCidr.address(next)
+                : null;
+    }
+
+    private IpAddress last() {
+        return given.lastKey();
+    }
+
+    /**
+     * Returns the next free pod CIDR of a pool, or null if the pool is exhausted. The result
+     * follows all CIDRs already allocated from the pool and overlaps no other pod CIDR.
+     */
+    public @Nullable Cidr nextPods(Cidr pool, int maskSize) {
+        long next = 0;
+        for (var last = pods.floorKey(lastAddress(pool));
+                last != null;
+                last = pods.lowerKey(last)) {
+            var owner = pods.get(last);
+            if (!pool.contains(last)) {
+                break;
+            }
+            if (owner != null && owner.forEver()) {
+                next = pool.blockIndex(maskSize, lastAddress(last).base()) + 1;
+                break;
+            }
+        }
+        for (; next < pool.blocks(maskSize); next++) {
+            var candidate = pool.block(maskSize, next);
+            if (overlapping(pods, candidate) == null) {
+                return candidate;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns the pod CIDRs of a node: those allocated from pools if the flag is true, otherwise
+     * those claimed in its manifest.
+     */
+    public SortedSet<Cidr> podsOf(String uid, boolean fromPool) {
+        var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));
+        own.removeIf(cidr -> !new PodCidrOwner(uid, fromPool).equals(pods.get(cidr)));
+        return own;
+    }
+
+    /** Returns the allocated pod CIDRs that overlap the given CIDR, with their owners. */
+    public SortedMap<Cidr, PodCidrOwner> overlappingPods(Cidr cidr) {
+        var overlappingPods = new TreeMap<Cidr, PodCidrOwner>();
+        var around = pods.floorEntry(cidr);
+        if (around != null && around.getKey().overlaps(cidr)) {
+            overlappingPods.put(around.getKey(), around.getValue());
+        }
+        for (var within : pods.tailMap(cidr, false).entrySet()) {
+            if (!cidr.contains(within.getKey())) {
+                break;
+            }
+            overlappingPods.put(within.getKey(), within.getValue());
+        }
+        return overlappingPods;
+    }
+
+    /** Returns the given CIDRs in order, without any CIDR that is contained in another. */
+    public static List<Cidr> outermost(Collection<Cidr> cidrs) {
+        var outermost = new ArrayList<Cidr>();
+        for (var cidr : new TreeSet<>(cidrs)) {
+            if (outermost.isEmpty() || !outermost.getLast().contains(cidr)) {
+                outermost.add(cidr);
+            }
+        }
+        return outermost;
+    }
+
+    private static @Nullable Cidr overlapping(PSortedMap<Cidr, PodCidrOwner> pods, Cidr cidr) {
+        var before = pods.floorKey(cidr);
+        if (before != null && before.overlaps(cidr)) {
+            return before;
+        }
+        var after = pods.ceilingKey(cidr);
+        return after != null && after.overlaps(cidr) ? after : null;
+    }
+
+    private static Cidr lastAddress(Cidr cidr) {
+        int bits = cidr.base().bits();
+        byte[] last = cidr.base().bytes().toArray();
+        for (int bit = cidr.length(); bit < bits; bit++) {
+            last[bit / 8] |= (byte) (0x80 >> (bit % 8));
+        }
+        return new Cidr(IpAddress.of(last), bits);
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A piece of an entity's state in the audit log, valid from one event until a later event replaces
+ * it. Facts are stored as JSON, so subtypes and fields may be added but never renamed or removed.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
+@JsonSubTypes({
+    @JsonSubTypes.Type(name = "fabric", value = AuditFact.OfFabric.class),
+    @JsonSubTypes.Type(name = "node", value = AuditFact.OfNode.class),
+    @JsonSubTypes.Type(name = "allotted", value = AuditFact.Allotted.class),
+    @JsonSubTypes.Type(name = "problem", value = AuditFact.Problem.class),
+    @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.TunnelEnd.class),
+    @JsonSubTypes.Type(name = "community", value = AuditFact.OfCommunity.class),
+    @JsonSubTypes.Type(name = "service", value = AuditFact.OfService.class)
+})
+public sealed interface AuditFact {
+    /** The settings of the fabric. */
+    record OfFabric(
+            String cluster,
+            List<String> clusterCidrs,
+            List<String> serviceCidrs,
+            List<String> connectors)
+            implements AuditFact {}
+
+    /**
+     * The declaration of a node, with its roles, location and Communities.
+     *
+     * @param backbone the subjects of the node's backbone peers, or null if an earlier release
+     *     wrote the fact
+     */
+    record OfNode(
+            String name,
+            List<String> roles,
+            String site,
+            String zone,
+            String region,
+            List<String> communities,
+            @Nullable List<String> backbone)
+            implements AuditFact {}
+
+    /** The fabric address and pod CIDRs that are allocated to a node. */
+    record Allotted(String fabricAddress, List<String> podCidrs) implements AuditFact {}
+
+    /** The error message that explains why a node's allocation claim was rejected. */
+    record Problem(String says) implements AuditFact {}
+
+    /**
+     * The state of a tunnel as reported by one of its two nodes.
+     *
+     * @param reporter the subject of the reporting node
+     * @param detail a description of the tunnel's path
+     * @param undated whether the node found the tunnel in this state and no earlier state is on
+     *     record, so that the start of the state is unknown
+     */
+    record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
+            implements AuditFact {
+        public TunnelEnd(String reporter, TunnelHealth health, String detail) {
+            this(reporter, health, detail, false);
+        }
+    }
+
+    /** The declaration of a Community, with the subjects of its members. */
+    record OfCommunity(List<String> members) implements AuditFact {}
+
+    /** The declaration of a service. */
+    record OfService(List<String> clusterIps, List<String> ports, int pods) implements AuditFact {}
+}

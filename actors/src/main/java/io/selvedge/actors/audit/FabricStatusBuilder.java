@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.audit.FabricStatus.Community;
+import io.selvedge.actors.audit.FabricStatus.End;
+import io.selvedge.actors.audit.FabricStatus.Node;
+import io.selvedge.actors.audit.FabricStatus.Service;
+import io.selvedge.actors.audit.FabricStatus.Tunnel;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.model.Role;
+import io.selvedge.model.ServiceParts;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the fabric's status from the audit facts that are valid at one point in time. Facts may be
+ * added in any order.
+ */
+final class FabricStatusBuilder {
+    private static final String CONNECTOR = Role.CONNECTOR.toString();
+
+    /** A fact about an entity, with the time since which the fact has been valid. */
+    record DatedFact(EntityId entity, Instant since, AuditFact fact) {}
+
+    private final Map<String, AuditFact.Allotted> allocations = new HashMap<>();
+    private final Map<String, Instant> allocatedSince = new HashMap<>();
+    private final Map<String, String> problems = new HashMap<>();
+    private final Map<String, DatedFact> declaredNodes = new TreeMap<>();
+    private final Map<String, List<End>> ends = new TreeMap<>();
+    private final Set<List<String>> undated = new HashSet<>();
+    private final List<DatedFact> communities = new ArrayList<>();
+    private final SortedMap<String, Service> services = new TreeMap<>();
+    private AuditFact.@Nullable OfFabric fabric;
+
+    void add(DatedFact dated) {
+        var id = dated.entity().id();
+        switch (dated.fact()) {
+            case AuditFact.OfFabric value -> fabric = value;
+            case AuditFact.OfNode _ -> declaredNodes.put(id, dated);
+            case AuditFact.Allotted value -> {
+                allocations.put(id, value);
+                allocatedSince.put(id, dated.since());
+            }
+            case AuditFact.Problem(var value) -> problems.put(id, value);
+            case AuditFact.TunnelEnd(var reporter, var health, var detail, var isUndated) -> {
+                ends.computeIfAbsent(id, _ -> new ArrayList<>())
+                        .add(new End(reporter, health, detail, dated.since()));
+                if (isUndated) {
+                    undated.add(List.of(id, reporter));
+                }
+            }
+            case AuditFact.OfCommunity _ -> communities.add(dated);
+            case AuditFact.OfService(var ips, var ports, var pods) ->
+                    services.merge(
+                            ServiceParts.serviceOf(id),
+                            new Service(
+                                    ServiceParts.serviceOf(id), dated.since(), ips, ports, pods),
+                            FabricStatusBuilder::mergeParts);
+        }
+    }
+
+    FabricStatus at(Instant moment) {
+        return new FabricStatus(
+                moment,
+                fabric,
+                declaredNodes.values().stream()
+                        .flatMap(this::node)
+                        .sorted(Comparator.comparing(Node::name).thenComparing(Node::subject))
+                        .toList(),
+                ends.entrySet().stream()
+                        .flatMap(tunnel -> tunnel(tunnel.getKey(), tunnel.getValue()))
+                        .sorted(Comparator.comparing(Tunnel::low).thenComparing(Tunnel::high))
+                        .toList(),
+                communities.stream()
+                        .flatMap(this::community)
+                        .sorted(Comparator.comparing(Community::name))
+                        .toList(),
+                List.copyOf(services.values()));
+    }
+
+    private Stream<Node> node(DatedFact dated) {
+        var id = dated.entity().id();
+        var addresses = allocations.get(id);
+        return dated.fact() instanceof AuditFact.OfNode node
+                ? Stream.of(
+                        new Node(
+                                node.name(),
+                                id,
+                                allocatedSince.getOrDefault(id, dated.since()),
+                                node.roles(),
+                                node.site(),
+                                node.zone(),
+                                node.region(),
+                                node.communities(),
+                                addresses == null ? null : addresses.fabricAddress(),
+                                addresses == null ? List.of() : addresses.podCidrs(),
+                                problems.get(id)))
+                : Stream.of();
+    }
+
+    /**
+     * Builds a tunnel's status from the reports of its nodes. The tunnel is omitted unless both
+     * nodes are declared, because a removed node does not report the end of its tunnels, and a node
+     * may report a peer that never existed.
+     */
+    private Stream<Tunnel> tunnel(String id, List<End> reports) {
+        var ends = List.of(id.split("\\|", 2));
+        var seen =
+                reports.stream().filter(end -> declaredNodes.containsKey(end.reporter())).toList();
+        if (seen.isEmpty() || !declaredNodes.keySet().containsAll(ends)) {
+            return Stream.of();
+        }
+        var names = ends.stream().map(this::name).sorted().toList();
+        return Stream.of(
+                new Tunnel(
+                        names.getFirst(),
+                        names.getLast(),
+                        seen.stream().map(End::state).min(Comparator.naturalOrder()).orElseThrow(),
+                        since(id, seen),
+                        isBackbone(ends.getFirst(), ends.getLast()),
+                        seen.stream()
+                                .map(end ->
+                                        new End(
+                                                name(end.reporter()),
+                                                end.state(),
+                                                end.detail(),
+                                                end.since()))
+                                .sorted(Comparator.comparing(End::reporter))
+                                .toList()));
+    }
+
+    /**
+     * Returns the time of the tunnel's last state change. A node that only found the tunnel in the
+     * state that its peer had already reported does not mark a change.
+     */
+    private Instant since(String id, List<End> reports) {
+        var byTime = reports.stream().sorted(Comparator.comparing(End::since)).toList();
+        var last = byTime.getLast();
+        boolean confirms =
+                undated.contains(List.of(id, last.reporter()))
+                        && last.state() == byTime.getFirst().state();
+        return (confirms ? byTime.getFirst() : last).since();
+    }
+
+    private static boolean mayListPeer(AuditFact.OfNode node, String peer) {
+        return node.backbone() == null || node.backbone().contains(peer);
+    }
+
+    /**
+     * Returns whether a tunnel is used only for control traffic: one node lists the other as a
+     * backbone peer, neither node is a connector, and they share no Community.
+     */
+    private boolean isBackbone(String one, String other) {
+        var a = node(one);
+        var b = node(other);
+        return a != null
+                && b != null
+                && (mayListPeer(a, other) || mayListPeer(b, one))
+                && !a.roles().contains(CONNECTOR)
+                && !b.roles().contains(CONNECTOR)
+                && Collections.disjoint(a.communities(), b.communities());
+    }
+
+    private Stream<Community> community(DatedFact dated) {
+        return dated.fact() instanceof AuditFact.OfCommunity(var members)
+                ? Stream.of(
+                        new Community(
+                                dated.entity().id(),
+                                dated.since(),
+                                members.stream().map(this::name).sorted().toList()))
+                : Stream.of();
+    }
+
+    /**
+     * Returns the name of the node with the given subject, or the subject itself if no such node is
+     * declared at this time.
+     */
+    private String name(String subject) {
+        var node = node(subject);
+        return node == null ? subject : node.name();
+    }
+
+    private AuditFact.@Nullable OfNode node(String subject) {
+        return declaredNodes.get(subject) instanceof DatedFact(_, _, AuditFact.OfNode node)
+                ? node
+                : null;
+    }
+
+    private static Service mergeParts(Service part, Service other) {
+        var newer = part.since().isAfter(other.since()) ? part : other;
+        return new Service(
+                part.name(),
+                newer.since(),
+                newer.clusterIps(),
+                newer.ports(),
+                part.pods() + other.pods());
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.persistence.Sql;
+import io.selvedge.model.Hlc;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Writes audit events to the database within the caller's transaction, which the caller commits. If
+ * two writers record the same event concurrently, the primary key of the {@code history} table
+ * rejects one of them, so no event is recorded twice.
+ */
+final class JdbcAuditRecorder {
+    private static final String HISTORY =
+            """
+            INSERT INTO history (kind, entity, sequence_number, event, says, happened, tick, node_time,
+              received_at, reporter, cause, details)
+            VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+            """;
+
+    private final Connection connection;
+
+    /** Caches the last recorded position of each entity that was looked up since the last write. */
+    private final Map<EntityId, Position> positions = new HashMap<>();
+
+    /**
+     * The position up to which an entity's events are recorded in the audit tables.
+     *
+     * @param happened the latest time of any recorded event, which is not necessarily the time of
+     *     the last event
+     */
+    record Position(long sequence, Hlc happened) {
+        static final Position NONE = new Position(0, Hlc.ZERO);
+
+        Position advance(HistoryEntry next) {
+            return new Position(next.sequence(), happened.max(next.happened()));
+        }
+    }
+
+    JdbcAuditRecorder(Connection connection) {
+        this.connection = connection;
+    }
+
+    /**
+     * Records each entity's next events once, and skips events that were recorded before. If this
+     * method throws, the caller must roll the transaction back.
+     */
+    void record(List<AuditEvent> events) throws SQLException {
+        var fresh = fresh(events);
+        positions.clear();
+        try (var insert = connection.prepareStatement(HISTORY)) {
+            for (var each : fresh) {
+                bind(insert, each.entry());
+                insert.addBatch();
+            }
+            insert.executeBatch();
+        }
+        try (var intervals = new JdbcFactIntervals(connection);
+                var names = new JdbcNameWriter(connection)) {
+            for (var each : fresh) {
+                intervals.record(each);
+                names.record(each);
+            }
+        }
+    }
+
+    Position last(EntityId entity) throws SQLException {
+        var known = positions.get(entity);
+        if (known == null) {
+            var last = first(entity, "sequence_number DESC");
+            known =
+                    last.equals(Position.NONE)
+                            ? last
+                            : new Position(
+                                    last.sequence(),
+                                    first(entity, "happened DESC, tick DESC, sequence_number DESC")
+                                            .happened());
+            positions.put(entity, known);
+        }
+        return known;
+    }
+
+    /**
+     * Reads an entity's first history row in the given sort order. Both orders in use have an
+     * index.
+     */
+    private Position first(EntityId entity, String order) throws SQLException {
+        var sql =
+                "SELECT sequence_number, happened, tick FROM history WHERE kind = ? AND entity = ?"
+                        + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
+        Sql.RowMapper<Position> last =
+                row -> new Position(row.getLong(1), new Hlc(row.getLong(2), row.getInt(3)));
+        var rows = Sql.query(connection, sql, last, entity.kind().name(), entity.id());
+        return rows.isEmpty() ? Position.NONE : rows.getFirst();
+    }
+
+    private List<AuditEvent> fresh(List<AuditEvent> events) throws SQLException {
+        var last = new HashMap<EntityId, Long>();
+        var fresh = new ArrayList<AuditEvent>();
+        for (var each : events) {
+            long before = lastOf(each.entity(), last);
+            long sequence = each.entry().sequence();
+            if (sequence > before + 1) {
+                throw new IllegalArgumentException(
+                        "audit history of %s is missing event %d"
+                                .formatted(each.entity(), before + 1));
+            }
+            if (sequence == before + 1) {
+                last.put(each.entity(), sequence);
+                fresh.add(each);
+            }
+        }
+        return fresh;
+    }
+
+    private long lastOf(EntityId entity, Map<EntityId, Long> known) throws SQLException {
+        var last = known.get(entity);
+        return last == null ? last(entity).sequence() : last;
+    }
+
+    private static void bind(PreparedStatement insert, HistoryEntry entry) throws SQLException {
+        var cause = entry.cause();
+        Sql.bind(
+                insert,
+                entry.entity().kind().name(),
+                entry.entity().id(),
+                entry.sequence(),
+                entry.event(),
+                entry.says(),
+                entry.happened().millis(),
+                entry.happened().count(),
+                entry.nodeTime() == null ? null : entry.nodeTime().toEpochMilli(),
+                entry.receivedAt().toEpochMilli(),
+                entry.reporter(),
+                cause == null ? null : AuditJson.text(cause),
+                entry.details());
+    }
+}

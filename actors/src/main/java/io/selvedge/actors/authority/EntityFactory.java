@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.authority;
+
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.entity.EntityDefinition;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.fabric.FabricEntity;
+import io.selvedge.actors.node.NodeEntity;
+import io.selvedge.actors.resource.CommunityEntity;
+import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.actors.resource.ServiceEntity;
+import io.selvedge.actors.tunnel.TunnelEntity;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Creates the business logic of any entity of one fabric from the entity's id.
+ *
+ * @param signer signs with the authority's record key
+ */
+public record EntityFactory(String cluster, Signer signer) {
+    private static final Bytes HMAC_KEY_LABEL =
+            Bytes.of("selvedge: messages between entities".getBytes(StandardCharsets.UTF_8));
+
+    /**
+     * Derives the HMAC key for messages between entities. Only a holder of the authority's private
+     * record key can compute this key.
+     */
+    public Bytes hmacKey() {
+        return Sha256.of(signer.sign(HMAC_KEY_LABEL));
+    }
+
+    public EntityDefinition<?, ?, ?> of(EntityId id) {
+        return switch (id.kind()) {
+            case CLUSTER -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
+            case NODE ->
+                    new EntityDefinition<>(
+                            new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
+            case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
+            case COMMUNITY ->
+                    new EntityDefinition<>(
+                            new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
+            case SERVICE ->
+                    new EntityDefinition<>(
+                            new ServiceEntity(cluster, id.id(), signer), ResourceCommand.class);
+        };
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.backup;
+
+import io.selvedge.model.RecordKey;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first line of a journal backup, which identifies the fabric and the authority that the backup
+ * belongs to.
+ *
+ * @param fabric the name of the fabric, which is not necessarily unique
+ * @param root the public key of the offline root, which identifies the fabric uniquely
+ * @param authority the public key that verifies the records in the journal
+ * @param key the authority's encrypted private key and other secrets, or null if the backup does
+ *     not include them
+ */
+public record BackupHeader(
+        String fabric,
+        RecordKey root,
+        RecordKey authority,
+        Instant takenAt,
+        @Nullable EncryptedKey key) {}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.fabric;
+
+import io.selvedge.actors.command.FabricCommand.Intend;
+import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.fabric.FabricEvent.Created;
+import io.selvedge.actors.fabric.FabricEvent.EpochBegun;
+import io.selvedge.actors.fabric.FabricEvent.Intended;
+import io.selvedge.actors.fabric.FabricEvent.IntendedInPart;
+import io.selvedge.actors.fabric.FabricEvent.Named;
+import io.selvedge.actors.fabric.FabricEvent.NodeAdmitted;
+import io.selvedge.actors.fabric.FabricEvent.NodeDismissed;
+import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Unborn;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.replication.record.Signer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies an intent to the Fabric entity: creates the fabric if necessary, validates the settings,
+ * and then adds and removes nodes.
+ */
+final class IntentApplier {
+    private static final long FIRST_EPOCH = 1;
+    private static final int UID_SIZE = 32;
+
+    private final Signer signer;
+    private final Intend command;
+
+    IntentApplier(Signer signer, Intend command) {
+        this.signer = signer;
+        this.command = command;
+    }
+
+    EntityDecision<FabricEvent> decide(FabricState state) {
+        var builder =
+                new DecisionBuilder<FabricEvent, FabricState>(
+                        state, new FabricEntity(signer)::evolve);
+        if (state instanceof Unborn && !create(builder)) {
+            return builder.build();
+        }
+        if (builder.state() instanceof Founded founded) {
+            String validationError = validationError(founded);
+            if (validationError != null) {
+                builder.warn(validationError);
+                return builder.build();
+            }
+            applyChanges(builder, founded);
+            if (command.whole()) {
+                FabricPublisher.settings(signer, builder);
+            }
+        }
+        return builder.build();
+    }
+
+    private boolean create(DecisionBuilder<FabricEvent, FabricState> builder) {
+        var requested = command.fabric().fabricCidr();
+        if (requested != null) {
+            if (overlapsAny(requested, otherCidrs())) {
+                builder.warn(
+                        ("spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR"
+                                        + " or pod pool; choose a different range for spec.fabricCIDR")
+                                .formatted(requested));
+                return false;
+            }
+            builder.emit(new Created(command.fabric().cluster(), FIRST_EPOCH, requested));
+            return true;
+        }
+        var taken = otherCidrs();
+        taken.addAll(command.taken());
+        var free =
+                FabricPrefixes.all().stream()
+                        .filter(prefix -> !overlapsAny(prefix, taken))
+                        .toList();
+        if (free.isEmpty()) {
+            builder.warn(
+                    "cannot choose a fabric CIDR because every /16 of 100.64.0.0/10"
+                            + " overlaps a cluster CIDR, service CIDR, pod pool or local"
+                            + " route; free one of these prefixes or set spec.fabricCIDR");
+            return false;
+        }
+        int choice = Math.floorMod(command.chance().longAt(0), free.size());
+        builder.emit(new Created(command.fabric().cluster(), FIRST_EPOCH, free.get(choice)));
+        return true;
+    }
+
+    private @Nullable String validationError(Founded state) {
+        String requested = command.fabric().cluster();
+        if (!requested.equals(state.cluster())) {
+            return ("the Fabric is named %s, but this authority manages fabric %s; restore"
+                            + " the original name, or start a new authority with a new state"
+                            + " directory")
+                    .formatted(requested, state.cluster());
+        }
+        if (!command.digest().equals(state.digest()) && command.basis() != state.revision()) {
+            return ("the intent is based on revision %d, but the current revision is %d;"
+                            + " read the intent again")
+                    .formatted(command.basis(), state.revision());
+        }
+        var prefix = state.holdings().fabricCidr();
+        var requestedCidr = command.fabric().fabricCidr();
+        if (requestedCidr != null && !requestedCidr.equals(prefix)) {
+            return ("spec.fabricCIDR is %s, but the fabric was created with %s, which"
+                            + " cannot be changed; restore the original value, or start a new"
+                            + " authority with a new state directory")
+                    .formatted(requestedCidr, prefix);
+        }
+        if (overlapsAny(prefix, otherCidrs())) {
+            return ("a cluster CIDR, service CIDR or pod pool overlaps the fabric CIDR %s;"
+                            + " choose a range that does not overlap it")
+                    .formatted(prefix);
+        }
+        return null;
+    }
+
+    private SortedSet<Cidr> otherCidrs() {
+        var otherCidrs = new TreeSet<>(command.fabric().clusterCidrs());
+        otherCidrs.addAll(command.fabric().serviceCidrs());
+        command.fabric().podPools().forEach(pool -> otherCidrs.add(pool.cidr()));
+        return otherCidrs;
+    }
+
+    private void applyChanges(DecisionBuilder<FabricEvent, FabricState> builder, Founded before) {
+        if (before.published().isStale()) {
+            builder.emit(new EpochBegun(before.published().found() + 1));
+        }
+        long revision = before.revision() + 1;
+        var changes = new ArrayList<FabricEvent>();
+        for (var name : command.dismissed()) {
+            var known = before.members().get(name);
+            if (known != null && known.wanted()) {
+                changes.add(new NodeDismissed(name));
+            }
+        }
+        changes.addAll(admissions(builder, before, revision));
+        for (var entity : command.named()) {
+            if (!before.named().containsKey(entity.toString())) {
+                changes.add(new Named(entity));
+            }
+        }
+        if (!command.whole() && !changes.isEmpty()) {
+            builder.emit(new IntendedInPart(revision));
+        }
+        changes.forEach(builder::emit);
+        if (command.whole() && (!changes.isEmpty() || !command.digest().equals(before.digest()))) {
+            builder.emit(new Intended(revision, command.digest(), command.fabric()));
+        }
+    }
+
+    private List<FabricEvent> admissions(
+            DecisionBuilder<FabricEvent, FabricState> builder, Founded before, long revision) {
+        var taken = new HashSet<String>();
+        before.members().values().forEach(member -> taken.add(member.uid()));
+        var admissions = new ArrayList<FabricEvent>();
+        command.admitted()
+                .forEach((name, requested) -> {
+                    var known = before.members().get(name);
+                    if (known == null && taken.contains(requested)) {
+                        builder.warn(
+                                ("node %s has uid %s, which was already used under a"
+                                                + " different name; assign a unique uid")
+                                        .formatted(name, requested));
+                    } else if (known == null) {
+                        String uid = requested.isEmpty() ? newUid(name, taken) : requested;
+                        taken.add(uid);
+                        admissions.add(new NodeAdmitted(name, uid, revision));
+                    } else if (!known.wanted()) {
+                        admissions.add(new NodeAdmitted(name, known.uid(), revision));
+                    }
+                });
+        return admissions;
+    }
+
+    private String newUid(String name, Set<String> taken) {
+        String uid;
+        int attempt = 0;
+        do {
+            uid = deriveBytes("uid " + attempt++ + " " + name).hex().substring(0, UID_SIZE);
+        } while (taken.contains(uid));
+        return uid;
+    }
+
+    /**
+     * Derives 32 bytes for the given purpose from the command's random bytes. The result is
+     * unpredictable without those bytes.
+     */
+    private Bytes deriveBytes(String purpose) {
+        return Sha256.of(
+                Bytes.of((command.chance().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static boolean overlapsAny(Cidr cidr, Collection<Cidr> others) {
+        return others.stream().anyMatch(cidr::overlaps);
+    }
+}

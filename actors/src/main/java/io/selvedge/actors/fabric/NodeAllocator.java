@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.fabric;
+
+import io.selvedge.actors.allocation.AllocationClaim;
+import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.command.FabricCommand.Allocate;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
+import io.selvedge.actors.fabric.FabricEvent.KeysClaimed;
+import io.selvedge.actors.fabric.FabricEvent.PodsClaimed;
+import io.selvedge.actors.fabric.FabricEvent.PodsGiven;
+import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Member;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles a node's claim for a fabric address, pod CIDRs and keys on behalf of the Fabric entity. A
+ * claim is either granted completely or rejected with a reason. A claim that is repeated after a
+ * crash or a lost reply gets the same allocation.
+ */
+final class NodeAllocator {
+    /**
+     * The host number of the first fabric address that is allocated to a node. Lower addresses are
+     * reserved for manual use.
+     */
+    private static final long FIRST_ADDRESS = 10;
+
+    private final Founded state;
+    private final AllocationTable allocations;
+    private final String uid;
+    private final IntentVersion version;
+    private final AllocationClaim claim;
+    private final List<FabricEvent> events = new ArrayList<>();
+
+    NodeAllocator(Founded state, Allocate allocate) {
+        this.state = state;
+        this.allocations = state.holdings();
+        this.uid = allocate.uid();
+        this.version = allocate.mandate();
+        this.claim = allocate.claim();
+    }
+
+    EntityDecision<FabricEvent> decide() {
+        var member = state.members().get(claim.name());
+        if (member == null || !matchesClaim(member) || isSuperseded()) {
+            return EntityDecision.nothing();
+        }
+        String problem = findConflict();
+        var address = allocations.addresses().get(uid);
+        if (problem == null && address == null) {
+            address = allocations.nextAddress(FIRST_ADDRESS);
+            if (address == null) {
+                problem =
+                        ("node %s cannot get a fabric address because %s is"
+                                        + " exhausted; create a new fabric to add more nodes")
+                                .formatted(claim.name(), allocations.fabricCidr());
+            } else {
+                events.add(new AddressGiven(uid, address));
+            }
+        }
+        if (problem != null || address == null) {
+            return answer(List.of(), new NodeCommand.Refuse(claim, String.valueOf(problem)));
+        }
+        return grant(address);
+    }
+
+    private boolean matchesClaim(Member member) {
+        return member.wanted() && member.uid().equals(uid) && member.revision() == claim.admitted();
+    }
+
+    /**
+     * Returns whether a later claim or a later epoch supersedes this claim. After a backup is
+     * restored, each node is declared again and sends a new claim, once the allocations made since
+     * the backup have been recovered from the fabric.
+     */
+    private boolean isSuperseded() {
+        return version.epoch() < state.published().epoch()
+                || version.isBefore(allocations.claims().getOrDefault(uid, IntentVersion.NONE));
+    }
+
+    private EntityDecision<FabricEvent> grant(IpAddress address) {
+        var pods = claim.podCidrs().isEmpty() ? fromPools() : fromManifest();
+        if (pods == null) {
+            String problem =
+                    ("node %s cannot get a pod CIDR because all pod pools are"
+                                    + " exhausted; add a pool to spec.podPools of the Fabric")
+                            .formatted(claim.name());
+            return answer(List.of(), new NodeCommand.Refuse(claim, problem));
+        }
+        var keys = claim.keys();
+        if (keys != null && !uid.equals(allocations.recordKeys().get(keys.recordKey()))) {
+            events.add(new KeysClaimed(uid, keys));
+        } else if (keys != null && !uid.equals(allocations.ikeKeys().get(keys.ikeKey()))) {
+            events.add(new KeysClaimed(uid, keys));
+        }
+        return answer(events, new NodeCommand.Grant(claim, new NodeAllocation(address, pods)));
+    }
+
+    private @Nullable String findConflict() {
+        var keys = claim.keys();
+        if (keys != null && isKeyOfAnother(keys)) {
+            return ("node %s is registered with a key that belongs to a different host;"
+                            + " register unique keys for it")
+                    .formatted(claim.name());
+        }
+        for (var cidr : AllocationTable.outermost(claim.podCidrs())) {
+            for (var overlap : allocations.overlappingPods(cidr).entrySet()) {
+                if (!overlap.getValue().uid().equals(uid)) {
+                    return ("pod CIDR %s of node %s overlaps %s of node %s; choose a pod"
+                                    + " CIDR that is not in use")
+                            .formatted(cidr, claim.name(), overlap.getKey(), nameOf(overlap));
+                }
+                if (overlap.getValue().forEver() && !overlap.getKey().contains(cidr)) {
+                    return ("pod CIDR %s of node %s is wider than its allocated pod CIDR"
+                                    + " %s; specify the allocated CIDR or a CIDR that does not"
+                                    + " overlap it")
+                            .formatted(cidr, claim.name(), overlap.getKey());
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean isKeyOfAnother(NodeKeys keys) {
+        return !allocations.recordKeys().getOrDefault(keys.recordKey(), uid).equals(uid)
+                || !allocations.ikeKeys().getOrDefault(keys.ikeKey(), uid).equals(uid);
+    }
+
+    private String nameOf(Map.Entry<Cidr, AllocationTable.PodCidrOwner> overlap) {
+        String owner = overlap.getValue().uid();
+        return state.members().entrySet().stream()
+                .filter(member -> member.getValue().uid().equals(owner))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(owner);
+    }
+
+    /**
+     * Allocates the pod CIDRs in the node's manifest. Pod CIDRs that the node got from a pool
+     * remain allocated to it.
+     */
+    private SortedSet<Cidr> fromManifest() {
+        var own = allocations.podsOf(uid, true);
+        var requested = new TreeSet<>(AllocationTable.outermost(claim.podCidrs()));
+        requested.removeIf(cidr -> own.stream().anyMatch(given -> given.contains(cidr)));
+        if (!requested.equals(allocations.podsOf(uid, false))) {
+            events.add(new PodsClaimed(uid, version, requested));
+        }
+        return claim.podCidrs();
+    }
+
+    /**
+     * Allocates one pod CIDR for each IP family that has a pod pool. Returns null if the pools of a
+     * family are exhausted.
+     */
+    private @Nullable SortedSet<Cidr> fromPools() {
+        if (!allocations.podsOf(uid, false).isEmpty()) {
+            events.add(new PodsClaimed(uid, version, new TreeSet<>()));
+        }
+        var pods = allocations.podsOf(uid, true);
+        if (!claim.edge() || state.intent() == null) {
+            return pods;
+        }
+        for (boolean isV6 : new boolean[] {false, true}) {
+            var pools =
+                    state.intent().podPools().stream()
+                            .filter(pool -> pool.cidr().isV6() == isV6)
+                            .toList();
+            if (!pools.isEmpty() && pods.stream().noneMatch(cidr -> cidr.isV6() == isV6)) {
+                var next = next(pools);
+                if (next == null) {
+                    return null;
+                }
+                events.add(new PodsGiven(uid, next));
+                pods.add(next);
+            }
+        }
+        return pods;
+    }
+
+    private @Nullable Cidr next(List<PodPool> pools) {
+        for (var pool : pools) {
+            var next = allocations.nextPods(pool.cidr(), pool.maskSize());
+            if (next != null) {
+                return next;
+            }
+        }
+        return null;
+    }
+
+    private EntityDecision<FabricEvent> answer(List<FabricEvent> decided, NodeCommand answer) {
+        var node = new Subject(state.cluster(), uid).toString();
+        var problems =
+                answer instanceof NodeCommand.Refuse(_, var why) ? List.of(why) : List.<String>of();
+        return new EntityDecision<>(decided, List.of(new CommandEnvelope(node, answer)), problems);
+    }
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.publication;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Header;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.Rosters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds one batch of signed records for an entity, skipping records that are already published
+ * unchanged in the current epoch.
+ *
+ * <p>New records in the entity's scope share one publication number. They are followed by a roster,
+ * which lists the live records of the scope. An earlier record that the roster omits is deleted.
+ *
+ * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always
+ * produce the same bytes.
+ */
+public final class PublicationBuilder {
+    static final String KEY_PREFIX = "key:";
+    static final String ROSTER = "roster";
+
+    private final Signer signer;
+    private final String cluster;
+    private final Scope scope;
+    private final List<SignedRecord> records = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final SortedSet<Bytes> live = new TreeSet<>();
+    private PublicationState published;
+    private long publicationNumber;
+
+    public PublicationBuilder(
+            PublicationState published, Signer signer, String cluster, Scope scope) {
+        this.published = published;
+        this.signer = signer;
+        this.cluster = cluster;
+        this.scope = scope;
+    }
+
+    /** Publishes a record in the entity's own scope and lists it in the roster as live. */
+    public void publish(Subject subject, Payload payload) {
+        publishUnlisted(subject, payload);
+        if (published.record(payload.type(), subject) != null) {
+            live.add(Rosters.hash(payload.type(), subject));
+        }
+    }
+
+    /**
+     * Publishes a record without listing it in the roster. This serves as a tombstone for readers
+     * that do not use rosters.
+     */
+    public void publishUnlisted(Subject subject, Payload payload) {
+        if (!isPublished(subject, payload)) {
+            if (publicationNumber == 0) {
+                publicationNumber = published.publication(scope) + 1;
+            }
+            sign(scope, subject, publicationNumber, payload);
+        }
+    }
+
+    /**
+     * Publishes a record in the given scope, which may be shared with other entities. Only a record
+     * in the entity's own scope is listed in the roster.
+     */
+    public void publish(Scope target, Subject subject, Payload payload) {
+        if (target.equals(scope)) {
+            publish(subject, payload);
+        } else {
+            publishUnlisted(target, subject, payload);
+        }
+    }
+
+    /**
+     * Publishes a record in the given scope without listing it in a roster. In a shared scope, the
+     * record remains until a newer version replaces it.
+     */
+    public void publishUnlisted(Scope target, Subject subject, Payload payload) {
+        var existing = published.record(payload.type(), subject);
+        if (target.equals(scope)) {
+            publishUnlisted(subject, payload);
+        } else if (existing == null
+                || !existing.scope().equals(target)
+                || !isPublished(subject, payload)) {
+            sign(target, subject, 0, payload);
+        }
+    }
+
+    /**
+     * Publishes the revocation of a key. Revocations are permanent and are not listed in any
+     * roster.
+     */
+    public void revoke(Revocation revocation) {
+        if (!published.isRevoked(revocation.revoked())) {
+            var subject = new Subject(cluster, KEY_PREFIX + revocation.revoked().hex());
+            sign(new Scope.Fabric(), subject, 0, revocation);
+        }
+    }
+
+    /**
+     * Returns the newly signed records, with the roster last. Returns nothing while a restored
+     * journal is older than the records in the fabric.
+     */
+    public List<SignedRecord> records() {
+        if (published.isStale()) {
+            return List.of();
+        }
+        publishRoster();
+        return List.copyOf(records);
+    }
+
+    /**
+     * Returns an error message for each record that could not be signed. The previous version of
+     * such a record remains in effect.
+     */
+    public List<String> problems() {
+        return List.copyOf(problems);
+    }
+
+    private void publishRoster() {
+        long number = published.publication(scope);
+        if (number == 0) {
+            return;
+        }
+        var current = currentRoster();
+        if (!current.equals(slices(number)) || !isCurrent(current.size())) {
+            boolean isNumberUsed = !current.isEmpty() && current.getFirst().publication() == number;
+            for (var slice : slices(isNumberUsed ? number + 1 : number)) {
+                sign(scope, roster(slice.slice()), 0, slice);
+            }
+        }
+    }
+
+    /** Returns the slices of the currently published roster. */
+    private List<Roster> currentRoster() {
+        var slices = new ArrayList<Roster>();
+        int count = 1;
+        for (int i = 0; i < count; i++) {
+            if (published.payload(RecordType.ROSTER, roster(i)) instanceof Roster roster) {
+                slices.add(roster);
+                count = slices.getFirst().slices();
+            }
+        }
+        return slices;
+    }
+
+    private boolean isCurrent(int slices) {
+        for (int i = 0; i < slices; i++) {
+            if (!isCurrent(published.record(RecordType.ROSTER, roster(i)))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private List<Roster> slices(long publication) {
+        var hashes = List.copyOf(live);
+        int count = Math.max(1, Math.ceilDiv(hashes.size(), Roster.MAX_LIVE));
+        var slices = new ArrayList<Roster>();
+        for (int i = 0; i < count; i++) {
+            int end = Math.min(hashes.size(), (i + 1) * Roster.MAX_LIVE);
+            var part = hashes.subList(i * Roster.MAX_LIVE, end);
+            slices.add(new Roster(publication, i, count, new TreeSet<>(part)));
+        }
+        return slices;
+    }
+
+    private Subject roster(int slice) {
+        return new Subject(cluster, slice == 0 ? ROSTER : ROSTER + ":" + slice);
+    }
+
+    private boolean isPublished(Subject subject, Payload payload) {
+        return isCurrent(published.record(payload.type(), subject))
+                && payload.equals(published.payload(payload.type(), subject));
+    }
+
+    private boolean isCurrent(@Nullable SignedRecord record) {
+        return record != null && record.version().epoch() == published.epoch();
+    }
+
+    private void sign(Scope target, Subject subject, long publication, Payload payload) {
+        if (published.isStale()) {
+            return;
+        }
+        var version = new Version(published.epoch(), published.sequence() + 1);
+        var header =
+                new Header(payload.type(), subject, signer.key(), target, version, publication);
+        try {
+            var record = signer.sign(header, payload);
+            records.add(record);
+            published = published.with(record);
+        } catch (IllegalArgumentException invalid) {
+            problems.add(
+                    "failed to publish record %s of %s: %s"
+                            .formatted(payload.type(), subject, invalid.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.serialization;
+
+import io.selvedge.actors.authority.MemoryAuthority.JournaledEvent;
+import io.selvedge.actors.backup.BackupRow;
+import io.selvedge.actors.backup.BackupRowSource;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.persistence.PersistenceIds;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes through the rows of a backup and appends an event that starts a new authority epoch.
+ * Without the new epoch, commands that were in progress during the backup would be handled again
+ * before their original results have been recovered from the fabric.
+ */
+public final class NewEpochAppender implements BackupRowSource {
+    /**
+     * The manifest suffixes of the events that start an epoch. Suffixes also match manifests that
+     * use an old name of the event interface.
+     */
+    private static final List<String> EPOCH_EVENT_SUFFIXES =
+            Stream.of(FabricEvent.Created.class, FabricEvent.EpochBegun.class)
+                    .map(event -> "$" + event.getSimpleName())
+                    .toList();
+
+    private final BackupRowSource backup;
+    private final EventRowCodec events;
+    private final Instant now;
+    private BackupRow.@Nullable Event last;
+    private long epoch;
+    private boolean ended;
+
+    public NewEpochAppender(BackupRowSource backup, EventRowCodec events, Instant now) {
+        this.backup = backup;
+        this.events = events;
+        this.now = now;
+    }
+
+    @Override
+    public @Nullable BackupRow next() throws IOException {
+        var row = ended ? null : backup.next();
+        ended = row == null;
+        if (row instanceof BackupRow.Event event && isFabricEvent(event)) {
+            trackEpoch(event);
+        }
+        return row == null ? newEpochRow() : row;
+    }
+
+    private static boolean isFabricEvent(BackupRow.Event row) {
+        return row.entity().startsWith(PersistenceIds.prefix(EntityKind.CLUSTER));
+    }
+
+    private void trackEpoch(BackupRow.Event row) {
+        last = row;
+        if (EPOCH_EVENT_SUFFIXES.stream().anyMatch(row.content().manifest()::endsWith)) {
+            epoch =
+                    switch (events.journaled(row).event()) {
+                        case FabricEvent.Created created -> created.epoch();
+                        case FabricEvent.EpochBegun started -> started.epoch();
+                        default -> epoch;
+                    };
+        }
+    }
+
+    private @Nullable BackupRow newEpochRow() {
+        var cluster = last;
+        last = null;
+        return cluster == null
+                ? null
+                : events.row(
+                        new JournaledEvent(
+                                PersistenceIds.of(cluster.entity()),
+                                new FabricEvent.EpochBegun(epoch + 1)),
+                        cluster.number() + 1,
+                        now,
+                        "import");
+    }
+}

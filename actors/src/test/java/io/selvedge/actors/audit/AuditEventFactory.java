@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import io.selvedge.actors.command.NodeSpec;
+import io.selvedge.actors.command.ReportOrigin;
+import io.selvedge.actors.command.TunnelId;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.entity.ReportId;
+import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.Cause;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Payload.Community;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.Way;
+import io.selvedge.model.Role;
+import io.selvedge.model.Subject;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Creates audit events for tests and numbers them per entity in creation order. Times are given in
+ * minutes after {@link #START}.
+ */
+final class AuditEventFactory {
+    static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
+    private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 7);
+
+    private final Map<EntityId, Long> sequenceNumbers = new HashMap<>();
+    private long reports;
+
+    static Instant minute(double minute) {
+        return START.plusMillis(Math.round(minute * 60_000));
+    }
+
+    static Subject node(int number) {
+        return new Subject("beijing", "uid-" + number);
+    }
+
+    static EntityId id(int node) {
+        return new EntityId(EntityKind.NODE, node(node).toString());
+    }
+
+    static EntityId tunnelId(int one, int other) {
+        return new EntityId(EntityKind.TUNNEL, TunnelId.of(node(one), node(other)).toString());
+    }
+
+    AuditEvent declared(int node, String name, String site, double minute) {
+        var intent =
+                new NodeIntent(
+                        name,
+                        "",
+                        new TreeSet<>(List.of(Role.EDGE)),
+                        site,
+                        "",
+                        "",
+                        new TreeSet<>(),
+                        List.of());
+        var spec = new NodeSpec(intent, 7, null, new TreeSet<>(List.of("line")), new TreeSet<>());
+        return toAuditEvent(id(node), new NodeEvent.Declared(INTENT_VERSION, spec), minute);
+    }
+
+    AuditEvent removed(int node, double minute) {
+        return toAuditEvent(id(node), new NodeEvent.Removed(INTENT_VERSION, null), minute);
+    }
+
+    AuditEvent community(String name, double minute, int... members) {
+        var subjects = new TreeSet<Subject>();
+        for (int member : members) {
+            subjects.add(node(member));
+        }
+        return toAuditEvent(
+                new EntityId(EntityKind.COMMUNITY, name),
+                new ResourceEvent.Declared(INTENT_VERSION, new Community(name, subjects)),
+                minute);
+    }
+
+    /**
+     * Returns a tunnel report from one end. The authority receives the report one hour after the
+     * event.
+     */
+    AuditEvent reported(int reporter, int peer, Stage stage, double minute) {
+        return reported(reporter, peer, stage, "a rule", minute);
+    }
+
+    /** Returns a report of a tunnel state that the node agent found at startup. */
+    AuditEvent foundAtStartup(int reporter, int peer, Stage stage, double minute) {
+        return reported(reporter, peer, stage, Cause.found("a rule"), minute);
+    }
+
+    AuditEvent reported(int reporter, int peer, Stage stage, String rule, double minute) {
+        var origin =
+                new ReportOrigin(
+                        node(reporter),
+                        new ReportId(1, ++reports),
+                        stage == Stage.RELAYED ? Way.RELAY : Way.DIRECT,
+                        new Cause(rule, List.of("Community beijing/community:line@1.3")),
+                        minute(minute + 1),
+                        new Hlc(minute(minute).toEpochMilli(), 2),
+                        minute(minute + 60));
+        var event =
+                switch (stage) {
+                    case PLANNED -> new TunnelEvent.Planned(origin);
+                    case ESTABLISHED -> new TunnelEvent.Established(origin);
+                    case RELAYED -> new TunnelEvent.Relayed(origin);
+                    case LOST -> new TunnelEvent.Lost(origin);
+                    case MOVED -> new TunnelEvent.Moved(origin);
+                    case REKEYED -> new TunnelEvent.Rekeyed(origin);
+                    case REFUSED -> new TunnelEvent.Refused(origin);
+                    case REMOVED -> new TunnelEvent.Removed(origin);
+                };
+        return toAuditEvent(tunnelId(reporter, peer), event, minute + 60);
+    }
+
+    /**
+     * Returns the bookkeeping event that records that a node's reports were forwarded to the Tunnel
+     * entity.
+     */
+    AuditEvent forwarded(int node, double minute) {
+        var upTo = new ReportId(1, ++reports);
+        return toAuditEvent(id(node), new NodeEvent.Told(node(node + 1), upTo), minute);
+    }
+
+    private AuditEvent toAuditEvent(EntityId entity, Object event, double writtenAt) {
+        long sequence = sequenceNumbers.merge(entity, 1L, Long::sum);
+        return EventMapper.read(entity, sequence, event, minute(writtenAt), "{}");
+    }
+
+    /**
+     * Returns one hour of history of a small fabric, in which a tunnel is lost, a node is added
+     * late and another node is removed.
+     */
+    List<AuditEvent> sampleHour() {
+        return Stream.of(
+                        declared(1, "edge1", "plant-a", 0),
+                        declared(2, "edge2", "plant-b", 0),
+                        community("line", 1, 1, 2),
+                        reported(1, 2, Stage.PLANNED, 2),
+                        reported(2, 1, Stage.PLANNED, 2),
+                        reported(1, 2, Stage.RELAYED, 3),
+                        reported(2, 1, Stage.RELAYED, 3),
+                        reported(1, 2, Stage.ESTABLISHED, 5),
+                        reported(2, 1, Stage.ESTABLISHED, 6),
+                        reported(1, 2, Stage.REKEYED, 9),
+                        reported(1, 2, Stage.LOST, 10),
+                        declared(3, "edge3", "", 20),
+                        removed(2, 30))
+                .toList();
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.audit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.actors.audit.FabricStatus.Tunnel;
+import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FabricStatusBuilderTest {
+    private final FabricStatusBuilder builder = new FabricStatusBuilder();
+
+    @Test
+    void marksControlBackboneTunnels() {
+        node("a", "edge", "line", "press");
+        node("b", "edge", "press");
+        node("c", "edge", "paint");
+        node("hub", "connector");
+        tunnel("a", "b");
+        tunnel("a", "c");
+        tunnel("a", "hub");
+        tunnel("b", "c"); // left over from a deleted Community; the nodes have not seen the
+        // deletion yet
+        assertThat(builder.at(Instant.EPOCH).tunnels())
+                .filteredOn(Tunnel::backbone)
+                .extracting(Tunnel::low, Tunnel::high)
+                .containsExactly(org.assertj.core.groups.Tuple.tuple("a", "c"));
+    }
+
+    @Test
+    void datesNodeFromAddressAllocationDespiteLaterUpdates() {
+        add(EntityKind.NODE, "a", new AuditFact.Allotted("100.71.0.1", List.of()));
+        var later = Instant.EPOCH.plusSeconds(9);
+        builder.add(
+                new DatedFact(
+                        new EntityId(EntityKind.NODE, "a"),
+                        later,
+                        new AuditFact.OfNode(
+                                "a", List.of("edge"), "", "", "", List.of("line"), List.of())));
+
+        assertThat(builder.at(later).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
+    }
+
+    private void node(String name, String role, String... communities) {
+        var fact =
+                new AuditFact.OfNode(
+                        name, List.of(role), "", "", "", List.of(communities), List.of("a"));
+        add(EntityKind.NODE, name, fact);
+    }
+
+    private void tunnel(String low, String high) {
+        var fact = new AuditFact.TunnelEnd(low, TunnelHealth.ESTABLISHED, "direct");
+        add(EntityKind.TUNNEL, low + "|" + high, fact);
+    }
+
+    private void add(EntityKind kind, String id, AuditFact fact) {
+        builder.add(new DatedFact(new EntityId(kind, id), Instant.EPOCH, fact));
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.authority;
+
+import io.selvedge.actors.authority.MemoryAuthority.Faults;
+import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.model.Cause;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Report;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.Way;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.model.TimestampedReport;
+import io.selvedge.wire.ReportMessage.Batch;
+import io.selvedge.wire.ReportMessage.Hello;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Provides sample journals of a small fabric, with events of every entity kind. */
+public final class SampleJournals {
+    static final Instant RECEIVED = Instant.parse("2026-11-22T10:15:31Z");
+
+    private SampleJournals() {}
+
+    /**
+     * Returns an authority whose history has three active nodes, a removed node, a Community, a
+     * service and a tunnel.
+     */
+    public static MemoryAuthority populatedAuthority() {
+        var harness = new AuthorityHarness(new Random(1));
+        harness.reconcile(
+                withService(FabricFixture.of(0, 1, 2, 3).community("line", 1, 3).desiredState()),
+                Faults.NONE);
+        harness.reconcile(
+                withService(FabricFixture.of(0, 1, 3).community("line", 1, 3).desiredState()),
+                Faults.NONE);
+        harness.authority.send(
+                new CommandEnvelope(
+                        "beijing/uid-1", new NodeCommand.Open(new Hello(7, 0), RECEIVED)));
+        harness.authority.settle();
+        harness.authority.send(
+                new CommandEnvelope(
+                        "beijing/uid-1", new NodeCommand.Take(relayed(1, 2), RECEIVED)));
+        harness.authority.settle();
+        return harness.authority;
+    }
+
+    /**
+     * Returns a batch of consecutively numbered reports of epoch 1. Each report states that the
+     * tunnel to {@code uid-3} is relayed.
+     */
+    static Batch relayed(long first, int count) {
+        var reports = new ArrayList<TimestampedReport>();
+        for (long number = first; number < first + count; number++) {
+            reports.add(
+                    new TimestampedReport(
+                            Instant.parse("2026-11-22T10:15:30Z"),
+                            new Hlc(number, 0),
+                            new Report.Tunnel(
+                                    Subject.parse("beijing/uid-3"),
+                                    Stage.RELAYED,
+                                    Way.RELAY,
+                                    Cause.of("relay at once"))));
+        }
+        return new Batch(1, 1, first, reports);
+    }
+
+    private static DesiredState withService(DesiredState desired) {
+        var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
+        var traits =
+                ServiceSpec.Traits.DEFAULT
+                        .withCondition(ServiceSpec.Condition.DRAINING)
+                        .withHints(List.of("node1"), List.of());
+        pods.put(
+                "node1",
+                new TreeSet<>(
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        null, "till-0", IpAddress.parse("10.244.1.7"), traits))));
+        var services = new TreeMap<String, ServiceIntent>();
+        services.put(
+                "shop/till",
+                new ServiceIntent(
+                        ServiceSpec.tombstone("shop", "till")
+                                .withFrontend(
+                                        List.of(),
+                                        new TreeSet<>(
+                                                List.of(
+                                                        new ServiceSpec.Port(
+                                                                "", "UDP", 53, 5353, 0)))),
+                        pods));
+        var intent = desired.intent();
+        return new DesiredState(
+                new Intent(intent.fabric(), intent.nodes(), intent.communities(), services),
+                desired.registrations(),
+                desired.localRoutes());
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.membership;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.FileTime;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Supplies a TLS context that is reloaded when the node's key store changes. Call {@link #get} for
+ * each connection, so that a renewed certificate takes effect without a restart. If the stores
+ * cannot be read, the last valid context remains in use. Thread-safe.
+ */
+public final class ReloadingTlsContext implements Supplier<SSLContext> {
+    private static final Logger LOG = LoggerFactory.getLogger(ReloadingTlsContext.class);
+
+    private final TlsStores stores;
+    private FileTime lastModified;
+    private SSLContext context;
+
+    public ReloadingTlsContext(TlsStores stores) throws IOException {
+        this.stores = stores;
+        this.lastModified = Files.getLastModifiedTime(stores.keyStore());
+        this.context = TlsContexts.of(stores);
+    }
+
+    @Override
+    public synchronized SSLContext get() {
+        try {
+            var latest = Files.getLastModifiedTime(stores.keyStore()); // written last on renewal
+            if (!latest.equals(lastModified)) {
+                context = TlsContexts.of(stores);
+                lastModified = latest;
+            }
+        } catch (IOException unreadable) {
+            LOG.warn(
+                    "failed to reload the TLS stores; continuing with the previous certificate: {}",
+                    unreadable.toString());
+        }
+        return context;
+    }
+}

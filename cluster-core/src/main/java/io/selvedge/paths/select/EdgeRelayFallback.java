@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.sa.RetryState;
+import io.selvedge.paths.sa.SaReconciler;
+import io.selvedge.paths.sa.TransitSaManager;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Plan;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Falls back to relaying through other edge nodes while no connector is reachable. Relay tunnels
+ * share an IKE daemon with direct tunnels, whose traffic selectors are narrower, so an unresponsive
+ * direct tunnel must be deleted before its traffic can use the relay. Not thread-safe. Times are
+ * milliseconds on a monotonic clock.
+ */
+final class EdgeRelayFallback {
+    /**
+     * The minimum age of a tunnel before it can be deleted as unresponsive. Until then the peer may
+     * not have installed the routes for its replies.
+     */
+    static final Duration MIN_TUNNEL_AGE = Duration.ofSeconds(4);
+
+    /**
+     * The initial backoff before a deleted direct tunnel is initiated again. If IKE passes but ESP
+     * does not, each new tunnel blackholes the traffic again.
+     */
+    static final long BACKOFF_MIN_MILLIS = 5_000;
+
+    private static final long BACKOFF_MAX_MILLIS = 120_000;
+
+    private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
+    private final TransitSaManager transits = new TransitSaManager();
+    private final ProbeLog probes;
+    private List<PeerPlan> candidates = List.of();
+
+    EdgeRelayFallback(ProbeLog probes) {
+        this.probes = probes;
+    }
+
+    /**
+     * Maintains transit CHILD_SAs with the edges that offer to relay and whose direct paths are
+     * healthy.
+     */
+    void step(
+            Plan plan,
+            ObservedPaths observed,
+            Set<String> healthyPeers,
+            long now,
+            List<PathAction> actions) {
+        candidates =
+                plan.peers().values().stream()
+                        .filter(peer ->
+                                peer.alternates().relays() && healthyPeers.contains(peer.name()))
+                        .toList();
+        transits.observe(candidates, plan, observed, now);
+        transits.createMissing(candidates, observed, _ -> true, now, actions);
+        transits.choose(candidates, now, actions);
+        backingOff
+                .keySet()
+                .removeIf(peer -> transits.activeRelay() == null || probes.answers(peer, now));
+    }
+
+    /**
+     * Deletes unresponsive direct tunnels so that their traffic uses the relay edge.
+     *
+     * @param probedPeers the peers that this node probes continuously; missing replies from other
+     *     peers are not evidence of a failure
+     * @return the edge that relays, or null if none is available
+     */
+    @Nullable PeerPlan takeOver(
+            Plan plan,
+            ObservedPaths observed,
+            Set<IpAddress> probedPeers,
+            long now,
+            List<PathAction> actions) {
+        for (var peer : plan.peers().values()) {
+            var tunnels = PeerSas.with(peer, observed);
+            if (!peer.alternates().edgeRelayRoutes().isEmpty()
+                    && tunnels.isEstablished()
+                    && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)
+                    && probedPeers.contains(peer.address())
+                    && probes.hasTimedOut(peer.address())
+                    && isUnresponsive(peer, now)) {
+                backingOff.compute(
+                        peer.address(),
+                        (_, last) ->
+                                RetryState.after(
+                                        last, now, BACKOFF_MIN_MILLIS, BACKOFF_MAX_MILLIS));
+                tunnels.all()
+                        .map(each ->
+                                SaReconciler.terminate(
+                                        peer.daemon(),
+                                        each,
+                                        "the tunnel is unresponsive, but a relay edge responds"))
+                        .forEach(actions::add);
+            }
+        }
+        return transits.activeRelay();
+    }
+
+    private boolean isUnresponsive(PeerPlan peer, long now) {
+        return candidates.stream()
+                .filter(transits::hasTransit)
+                .anyMatch(relay -> probes.isUnresponsive(peer.address(), relay.address(), now));
+    }
+
+    /**
+     * Returns whether initiating a tunnel to the peer is suspended by backoff while an edge relays.
+     */
+    boolean backingOff(PeerPlan peer, long now) {
+        return !RetryState.isDue(backingOff.get(peer.address()), now);
+    }
+
+    boolean isSettled() {
+        return transits.isSettled();
+    }
+}

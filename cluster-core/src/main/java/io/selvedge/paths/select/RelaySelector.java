@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.sa.ConnectorHandover;
+import io.selvedge.plan.ConnectorSelection;
+import io.selvedge.plan.IpsecResource;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.Plan;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects the connector that relays a node's traffic, and tracks whether any connector is
+ * reachable. Not thread-safe. Times are milliseconds on a monotonic clock.
+ */
+final class RelaySelector {
+    private final ConnectorFailover failover = new ConnectorFailover();
+    private final ConnectorHandover handover = new ConnectorHandover();
+
+    private List<PeerPlan> connectors = List.of();
+    private @Nullable PeerPlan connector;
+    private boolean isolated;
+    private Map<String, Long> packetsReceived = Map.of();
+
+    /**
+     * Maintains the tunnels to connectors and updates the selected connector.
+     *
+     * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
+     */
+    void step(
+            Plan plan,
+            ObservedPaths observed,
+            Set<IpAddress> unresponsive,
+            long now,
+            List<PathAction> actions) {
+        if (isConnector(plan)) {
+            connectors = List.of();
+            handover.step(plan, observed, now, actions);
+        } else {
+            var all =
+                    plan.peers().values().stream()
+                            .filter(peer -> peer.daemon() == Daemon.RELAY)
+                            .map(PeerPlan::peer)
+                            .toList();
+            connectors =
+                    ConnectorSelection.preferred(plan.self(), all).stream()
+                            .map(each -> Objects.requireNonNull(plan.peers().get(each)))
+                            .toList();
+        }
+        var withTransit =
+                connectors.stream()
+                        .filter(peer -> Objects.requireNonNull(peer.connection()).transit() != null)
+                        .toList();
+        failover.step(withTransit, plan, observed, now, actions);
+        connector =
+                withTransit.isEmpty()
+                        ? connectors.stream()
+                                .filter(peer -> PeerSas.with(peer, observed).isEstablished())
+                                .findFirst()
+                                .orElse(null)
+                        : failover.activeRelay();
+        updateIsolated(observed, unresponsive);
+    }
+
+    /**
+     * Updates whether the node is cut off from all connectors. A deleted tunnel is no longer
+     * reported as unresponsive, so only an inbound packet shows that a connector has recovered.
+     */
+    private void updateIsolated(ObservedPaths observed, Set<IpAddress> unresponsive) {
+        var before = packetsReceived;
+        packetsReceived =
+                connectors.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        PeerPlan::name,
+                                        peer ->
+                                                PeerSas.with(peer, observed)
+                                                        .packets(IkeSa.Child::packetsIn)));
+        if (connector == null || unresponsive.contains(connector.address())) {
+            isolated = true;
+        } else if (packetsReceived.getOrDefault(connector.name(), 0L)
+                > before.getOrDefault(connector.name(), 0L)) {
+            isolated = false;
+        }
+    }
+
+    /**
+     * Returns whether the plan belongs to a connector, which accepts tunnels from nodes and may
+     * also initiate tunnels to other connectors.
+     */
+    static boolean isConnector(Plan plan) {
+        return plan.peers().values().stream()
+                .filter(peer -> peer.daemon() == Daemon.RELAY)
+                .map(PeerPlan::connection)
+                .anyMatch(connection ->
+                        connection != null && (!connection.initiator() || isMesh(connection)));
+    }
+
+    private static boolean isMesh(IpsecResource.Connection connection) {
+        var transit = connection.transit();
+        return transit != null && transit.local().equals(transit.remote());
+    }
+
+    /** Returns the node's connectors in order of preference, or an empty list on a connector. */
+    List<PeerPlan> connectors() {
+        return connectors;
+    }
+
+    /**
+     * Returns the connector that relays all traffic without a direct path, or null if no connector
+     * tunnel is established.
+     */
+    @Nullable PeerPlan connector() {
+        return connector;
+    }
+
+    /** Returns whether no connector responds. */
+    boolean isIsolated() {
+        return isolated;
+    }
+
+    ConnectorFailover failover() {
+        return failover;
+    }
+
+    boolean isSettled() {
+        return failover.isSettled();
+    }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.IpsecResource.OwnKey;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.ViewDiff.Changes;
+import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.View.Trusted;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Incrementally maintains the plans for a node's peers and the IKE connections to them. A peer is
+ * replanned only when its inputs change. The returned maps are replaced rather than modified, so
+ * plans can share them.
+ */
+final class IncrementalPeerPlanner {
+    private final Subject self;
+    private final HostConfig config;
+    private final Map<Subject, CachedPeer> cache = new HashMap<>();
+    private SortedMap<Subject, PeerPlan> plans = new TreeMap<>();
+    private final Map<Daemon, SortedMap<String, Planned<IpsecResource>>> resources =
+            new EnumMap<>(Daemon.class);
+    private @Nullable Trusted<NodeGrant> own;
+    private @Nullable Trusted<FabricSettings> settings;
+
+    IncrementalPeerPlanner(Subject self, HostConfig config) {
+        this.self = self;
+        this.config = config;
+    }
+
+    /** All inputs on which the plan for one peer depends. */
+    private record Inputs(
+            Peering peering, TunnelEnd here, TunnelEnd there, Trusted<FabricSettings> settings) {}
+
+    /** A planned IKE connection with its resource key. */
+    private record KeyedConnection(String key, Planned<IpsecResource> connection) {
+        static @Nullable KeyedConnection of(PeerPlan plan) {
+            var connection = plan.connection();
+            return connection == null
+                    ? null
+                    : new KeyedConnection(
+                            connection.key(), new Planned<>(connection, plan.reason()));
+        }
+    }
+
+    /** The cached plan for a peer, with the inputs from which it was computed. */
+    private record CachedPeer(Inputs inputs, PeerPlan plan, @Nullable KeyedConnection keyed) {
+        static CachedPeer of(Inputs inputs, PeerPlan plan) {
+            return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
+        }
+
+        /** Returns the same plan with new inputs, for when they did not change the result. */
+        CachedPeer withInputs(Inputs other) {
+            return new CachedPeer(other, plan, keyed);
+        }
+    }
+
+    SortedMap<Subject, PeerPlan> plans() {
+        return plans;
+    }
+
+    SortedMap<String, Planned<IpsecResource>> resources(Daemon daemon) {
+        return resources.getOrDefault(daemon, new TreeMap<>());
+    }
+
+    void reset() {
+        cache.clear();
+        plans = new TreeMap<>();
+        resources.clear();
+        own = null;
+        settings = null;
+    }
+
+    void update(
+            View view, Trusted<FabricSettings> settings, Trusted<NodeGrant> own, Changes changes) {
+        var resolver = new PeeringResolver(self, own.payload(), view, settings.payload());
+        boolean replanAll =
+                !own.equals(this.own)
+                        || !settings.equals(this.settings)
+                        || changes.relocated().contains(self)
+                        || resolver.isAffectedBy(changes);
+        var toReplan = new TreeSet<>(changes.grants().keySet());
+        toReplan.addAll(changes.relocated());
+        if (replanAll) {
+            toReplan.addAll(resolver.candidates());
+            toReplan.addAll(cache.keySet());
+        }
+        var here =
+                new TunnelEnd(
+                        self,
+                        own,
+                        view.endpoint(self),
+                        view.observation(self),
+                        view.mapping(self),
+                        List.of());
+
+        var planner = new TunnelPlanner(settings, config);
+        var updates = new TreeMap<Subject, @Nullable CachedPeer>();
+        toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
+        apply(updates, own);
+        this.own = own;
+        this.settings = settings;
+    }
+
+    private void replan(
+            TunnelPlanner planner,
+            Subject node,
+            @Nullable Peering peering,
+            TunnelEnd here,
+            View view,
+            SortedMap<Subject, @Nullable CachedPeer> updates) {
+        var known = cache.get(node);
+        if (peering == null) {
+            if (known != null) {
+                updates.put(node, null);
+            }
+            return;
+        }
+        boolean needsEndpoints = peering.kind() != PeerPlan.Kind.CONNECTOR;
+        var inputs =
+                new Inputs(
+                        peering,
+                        needsEndpoints
+                                ? here
+                                : new TunnelEnd(self, here.grant(), null, null, null, List.of()),
+                        needsEndpoints
+                                ? TunnelEnd.of(view, node)
+                                : TunnelEnd.withoutEndpoints(view, node),
+                        planner.settings());
+        if (known == null || !known.inputs().equals(inputs)) {
+            var plan = planner.plan(peering, inputs.here(), inputs.there());
+            if (known != null && known.plan().equals(plan)) {
+                cache.put(node, known.withInputs(inputs));
+            } else {
+                updates.put(node, CachedPeer.of(inputs, plan));
+            }
+        }
+    }
+
+    private void apply(SortedMap<Subject, @Nullable CachedPeer> updates, Trusted<NodeGrant> own) {
+        if (!own.equals(this.own)) {
+            for (var daemon : Daemon.values()) {
+                resources.put(daemon, withKey(resources(daemon), own));
+            }
+        }
+        if (updates.isEmpty()) {
+            return;
+        }
+        var before = new ArrayList<@Nullable CachedPeer>();
+        plans = new TreeMap<>(plans);
+        updates.forEach((node, now) -> {
+            var was = now == null ? cache.remove(node) : cache.put(node, now);
+            before.add(was);
+            if (now == null) {
+                plans.remove(node);
+            } else {
+                plans.put(node, now.plan());
+            }
+        });
+        for (var daemon : Daemon.values()) {
+            resources.put(daemon, replaceConnections(daemon, before, updates.values()));
+        }
+    }
+
+    private static SortedMap<String, Planned<IpsecResource>> withKey(
+            SortedMap<String, Planned<IpsecResource>> resources, Trusted<NodeGrant> own) {
+        var key = new OwnKey(own.payload().ikeKey());
+        var reason = new Reason("authenticates this node in IKE", List.of(own.record()));
+        var next = new TreeMap<>(resources);
+        next.values().removeIf(planned -> planned.resource() instanceof OwnKey);
+        next.put(key.key(), new Planned<>(key, reason));
+        return next;
+    }
+
+    /**
+     * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
+     * never collide, because they contain a hash of the peer's IKE key.
+     */
+    private SortedMap<String, Planned<IpsecResource>> replaceConnections(
+            Daemon daemon,
+            Collection<@Nullable CachedPeer> before,
+            Collection<@Nullable CachedPeer> after) {
+        var removed = connections(daemon, before);
+        var added = connections(daemon, after);
+        if (removed.isEmpty() && added.isEmpty()) {
+            return resources(daemon);
+        }
+        var next = new TreeMap<>(resources(daemon));
+        removed.forEach(keyed -> next.remove(keyed.key()));
+        added.forEach(keyed -> next.put(keyed.key(), keyed.connection()));
+        return next;
+    }
+
+    private static List<KeyedConnection> connections(
+            Daemon daemon, Collection<@Nullable CachedPeer> cache) {
+        var connections = new ArrayList<KeyedConnection>();
+        for (var each : cache) {
+            if (each != null && each.keyed() != null && each.plan().daemon() == daemon) {
+                connections.add(each.keyed());
+            }
+        }
+        return connections;
+    }
+}

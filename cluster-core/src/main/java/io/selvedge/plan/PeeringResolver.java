@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.ViewDiff.Changes;
+import io.selvedge.replication.trust.View;
+import java.util.Collections;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Determines from one view which nodes are peers of the local node, and why. */
+final class PeeringResolver {
+    private final Subject self;
+    private final NodeGrant own;
+    private final View view;
+    private final FabricSettings settings;
+    private final SortedSet<Subject> backbone;
+
+    PeeringResolver(Subject self, NodeGrant own, View view, FabricSettings settings) {
+        this.self = self;
+        this.own = own;
+        this.view = view;
+        this.settings = settings;
+        this.backbone = view.backbone(self);
+    }
+
+    boolean isConnector() {
+        return isConnector(self);
+    }
+
+    /** Returns a superset of the local node's peers. */
+    Set<Subject> candidates() {
+        if (isConnector()) {
+            return view.grants().keySet();
+        }
+        var candidates = new TreeSet<>(backbone);
+        candidates.addAll(settings.connectors().keySet());
+        for (var name : own.communities()) {
+            candidates.addAll(view.members(name));
+        }
+        return candidates;
+    }
+
+    /** Returns the peering with another node, or null if that node is not a peer. */
+    @Nullable Peering with(Subject node) {
+        if (node.equals(self)) {
+            return null;
+        }
+        if (isConnector() || isConnector(node)) {
+            return view.grant(node) == null ? null : Peering.CONNECTOR;
+        }
+        if (usesOtherCni(self) || usesOtherCni(node)) {
+            return null;
+        }
+
+        for (var name : own.communities()) {
+            var community = view.communities().get(name);
+            if (community != null && view.isMember(self, name) && view.isMember(node, name)) {
+                return Peering.of(community);
+            }
+        }
+        return backbone.contains(node) ? Peering.BACKBONE : null;
+    }
+
+    /**
+     * Returns whether the changes can affect peerings with nodes whose own grants did not change.
+     * Assumes that the settings and the local node's grant are unchanged.
+     */
+    boolean isAffectedBy(Changes changes) {
+        return !Collections.disjoint(changes.communities().keySet(), own.communities())
+                || !Collections.disjoint(changes.grants().keySet(), settings.connectors().keySet());
+    }
+
+    private boolean isConnector(Subject node) {
+        var grant = view.grant(node);
+        return grant != null
+                && grant.payload().isConnector()
+                && settings.connectors().containsKey(node);
+    }
+
+    /**
+     * Returns whether the node's pods use another CNI plugin. Their traffic always goes through a
+     * connector, regardless of Community membership.
+     */
+    private boolean usesOtherCni(Subject node) {
+        var grant = view.grant(node);
+        return grant != null && settings.cloud().usesForeignCni(grant.payload());
+    }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Service endpoint as reported by the Kubernetes API, with any correction published by the node
+ * that runs the pod.
+ *
+ * @param pod the pod, with its effective address and readiness
+ * @param claim the correction from the pod's node; null if the node's report changes nothing
+ */
+public record EndpointCandidate(
+        ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nullable Entry claim) {
+    public boolean isGone() {
+        return claim != null && claim.claim() == LocalPods.Claim.GONE;
+    }
+
+    /**
+     * Returns all endpoints of a Service, including those whose pods no longer exist according to
+     * their nodes.
+     */
+    static List<EndpointCandidate> of(
+            ServiceSpec spec,
+            Map<Subject, List<LocalPods.Entry>> claims,
+            EndpointLocality locality) {
+        var all = new ArrayList<EndpointCandidate>();
+        for (var pod : spec.pods()) {
+            var reported =
+                    pod.node() == null
+                            ? List.<LocalPods.Entry>of()
+                            : claims.getOrDefault(pod.node(), List.of());
+            var own = reported.stream().filter(entry -> matches(pod, entry)).toList();
+            if (own.isEmpty() && pod.address() != null) {
+                all.add(new EndpointCandidate(pod, pod.address(), null));
+            }
+            own.forEach(entry -> all.add(corrected(pod, entry)));
+        }
+        claims.forEach((node, reported) -> {
+            for (var entry : reported) {
+                if (entry.claim() == LocalPods.Claim.READY
+                        && spec.pods().stream()
+                                .noneMatch(pod -> node.equals(pod.node()) && matches(pod, entry))
+                        && mayAdd(spec, node, locality)) {
+                    all.add(added(spec, node, entry, locality));
+                }
+            }
+        });
+        return all;
+    }
+
+    private static boolean matches(ServiceSpec.Pod pod, LocalPods.Entry entry) {
+        return pod.name().equals(entry.pod())
+                && (pod.address() == null || pod.address().equals(entry.address()));
+    }
+
+    private static EndpointCandidate corrected(ServiceSpec.Pod pod, LocalPods.Entry entry) {
+        var condition =
+                switch (entry.claim()) {
+                    case RUNNING -> pod.traits().condition();
+                    case READY -> ServiceSpec.Condition.READY;
+                    case UNREADY, GONE -> ServiceSpec.Condition.UNREADY;
+                };
+        boolean differs =
+                condition != pod.traits().condition() || entry.claim() == LocalPods.Claim.GONE;
+        return new EndpointCandidate(
+                new ServiceSpec.Pod(
+                        pod.node(),
+                        pod.name(),
+                        entry.address(),
+                        pod.traits().withCondition(condition)),
+                entry.address(),
+                differs ? entry : null);
+    }
+
+    /**
+     * Returns whether a node may add an endpoint that the API does not list. A remote node may do
+     * so only if the Service already has a pod in the same site; otherwise one compromised edge
+     * could impersonate any Service in its Community.
+     */
+    private static boolean mayAdd(ServiceSpec spec, Subject node, EndpointLocality locality) {
+        var claimant = locality.grant(node);
+        return node.equals(locality.self())
+                || (claimant != null
+                        && spec.pods().stream()
+                                .map(pod -> locality.grant(pod.node()))
+                                .anyMatch(other ->
+                                        other != null && other.site().equals(claimant.site())));
+    }
+
+    /**
+     * Builds the endpoint that the API is expected to list for a new pod. It gets topology hints if
+     * the other endpoints have them, and the hostname and target ports of a listed pod with the
+     * same name.
+     */
+    private static EndpointCandidate added(
+            ServiceSpec spec, Subject node, LocalPods.Entry entry, EndpointLocality locality) {
+        var grant =
+                Objects.requireNonNull(
+                        locality.grant(node), "the node that reports the pod has no grant");
+        var template =
+                spec.pods().stream()
+                        .filter(pod -> pod.name().equals(entry.pod()))
+                        .findFirst()
+                        .map(ServiceSpec.Pod::traits)
+                        .orElse(ServiceSpec.Traits.DEFAULT);
+        boolean forNodes = spec.pods().stream().anyMatch(pod -> !pod.traits().forNodes().isEmpty());
+        boolean forZones =
+                !grant.zone().isEmpty()
+                        && spec.pods().stream().anyMatch(pod -> !pod.traits().forZones().isEmpty());
+        var traits =
+                new ServiceSpec.Traits(
+                        ServiceSpec.Condition.READY,
+                        grant.zone(),
+                        template.hostname(),
+                        forNodes ? List.of(grant.name()) : List.of(),
+                        forZones ? List.of(grant.zone()) : List.of(),
+                        template.targets());
+        return new EndpointCandidate(
+                new ServiceSpec.Pod(node, entry.pod(), entry.address(), traits),
+                entry.address(),
+                entry);
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.SignedRecord;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Remembers recently rejected records, so that they are not pulled again on every tick. Rejections
+ * are tracked per neighbour, because another neighbour may have an intact copy of a record whose
+ * signature was invalid.
+ */
+final class RejectedRecords {
+    private final int max;
+    private final LinkedHashMap<Key, Rejection> rejected =
+            new LinkedHashMap<>(16, 0.75f, true) {
+                private static final long serialVersionUID = 1;
+
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<Key, Rejection> eldest) {
+                    return size() > max;
+                }
+            };
+
+    RejectedRecords(int max) {
+        this.max = max;
+    }
+
+    private record Key(Subject from, Bytes slotHash) {}
+
+    private record Rejection(Version version, RejectionReason reason) {}
+
+    void add(Subject from, SignedRecord record, RejectionReason reason) {
+        rejected.put(new Key(from, record.slotHash()), new Rejection(record.version(), reason));
+    }
+
+    /**
+     * Returns whether this or a higher version of the slot was rejected from the given neighbour.
+     */
+    boolean contains(Subject from, Bytes slotHash, Version version) {
+        var known = rejected.get(new Key(from, slotHash));
+        return known != null && version.compareTo(known.version()) <= 0;
+    }
+
+    /**
+     * Forgets the records that were rejected for lack of space or as garbage, because either
+     * condition may have changed.
+     */
+    void clearRetryable() {
+        rejected.values()
+                .removeIf(each ->
+                        each.reason() == RejectionReason.FULL
+                                || each.reason() == RejectionReason.DELETED);
+    }
+}

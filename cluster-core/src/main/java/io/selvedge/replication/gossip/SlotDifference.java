@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.Version;
+import io.selvedge.replication.index.SlotRecords;
+import io.selvedge.wire.GossipMessage.ListedRecord;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of comparing a local slot with a neighbour's listing: whether each side lacks a record
+ * that the other side has.
+ */
+record SlotDifference(boolean missingRemotely, boolean missingLocally) {
+    static SlotDifference between(SlotRecords local, @Nullable List<ListedRecord> remote) {
+        if (remote == null) {
+            return new SlotDifference(true, false);
+        }
+        var highest = highest(remote);
+        int ahead = local.version().compareTo(highest);
+        if (ahead != 0) {
+            return new SlotDifference(ahead > 0, ahead < 0);
+        }
+        var localHashes =
+                local.entries().stream()
+                        .map(MessageSplitter::shortHash)
+                        .collect(Collectors.toSet());
+        var remoteHashes =
+                remote.stream()
+                        .filter(listed -> listed.version().equals(highest))
+                        .map(ListedRecord::hash)
+                        .collect(Collectors.toSet());
+        return new SlotDifference(
+                !remoteHashes.containsAll(localHashes), !localHashes.containsAll(remoteHashes));
+    }
+
+    static Version highest(List<ListedRecord> listed) {
+        return listed.stream()
+                .map(ListedRecord::version)
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.node;
+
+import io.selvedge.model.Scope;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Finds the stored records that should be garbage-collected, reading only those that can be
+ * affected.
+ */
+final class GarbageRecordFinder {
+    private GarbageRecordFinder() {}
+
+    /** Returns all stored records that are garbage according to the view. */
+    static List<SignedRecord> all(RecordSet stored, View view) {
+        var garbage =
+                inScopes(
+                        stored.scopes().stream().filter(scope -> !scope.isServiceShard()).toList(),
+                        stored,
+                        view);
+        // Rosters do not cover service shards, which are large, so read only the records of revoked
+        // writers.
+        for (var usage : stored.usages()) {
+            if (view.trust().isRevokedByAuthority(usage.writer())) {
+                stored.recordsOf(usage.writer()).stream()
+                        .filter(record -> record.scope().isServiceShard() && view.isGarbage(record))
+                        .forEach(garbage::add);
+            }
+        }
+        return garbage;
+    }
+
+    /**
+     * Returns the records that have become garbage since an earlier view.
+     *
+     * @param changed the scopes whose records changed since that view
+     */
+    static List<SignedRecord> since(
+            View before, Collection<Scope> changed, RecordSet stored, View view) {
+        if (!view.trust().sameAuthorities(before.trust())) {
+            return all(stored, view);
+        }
+        var garbage = new ArrayList<>(inScopes(changed, stored, view));
+        for (var key : view.trust().revokedSince(before.trust())) {
+            stored.recordsOf(key).stream()
+                    .filter(record -> !changed.contains(record.scope()) && view.isGarbage(record))
+                    .forEach(garbage::add);
+        }
+        return garbage;
+    }
+
+    private static List<SignedRecord> inScopes(
+            Collection<Scope> scopes, RecordSet stored, View view) {
+        var garbage = new ArrayList<SignedRecord>();
+        for (var scope : scopes) {
+            var rules = view.gcRules(scope);
+            stored.gcCandidates(scope).filter(rules::isGarbage).forEach(garbage::add);
+        }
+        return garbage;
+    }
+}

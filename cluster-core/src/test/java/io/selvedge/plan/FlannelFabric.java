@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the records of a fabric whose cloud nodes use Flannel. Node 0 is the connector, node 1 is
+ * a cloud agent, and all other nodes are edges.
+ */
+public final class FlannelFabric {
+
+    public static final HostConfig DEFAULTS =
+            new HostConfig(
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    true,
+                    List.of());
+
+    /** The host network of the cloud agent. */
+    public static final HostNetwork HOST =
+            new HostNetwork(
+                    new TreeSet<>(),
+                    new TreeMap<>(
+                            Map.of(pods(0), new HostNetwork.Router(pods(0).base(), "flannel.1"))));
+
+    private FlannelFabric() {}
+
+    public static Cidr pods(int number) {
+        return Cidr.parse("10.0.0.0/8").block(24, number);
+    }
+
+    public static View view(int edges) {
+        var cloud =
+                new CloudNetwork(
+                        Cni.FLANNEL, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
+        var settings =
+                new Payload.FabricSettings(
+                        "beijing",
+                        new TreeSet<>(Set.of(Cidr.parse("10.0.0.0/8"))),
+                        new TreeSet<>(Set.of(Cidr.parse("172.16.0.0/16"))),
+                        Cidr.parse("100.71.0.0/16"),
+                        new TreeMap<>(
+                                Map.of(Fabrics.subject(0), List.of(IpAddress.parse("192.0.2.1")))),
+                        1400,
+                        Bytes.EMPTY,
+                        cloud);
+        var all =
+                new ArrayList<>(
+                        List.of(
+                                Fabrics.decoded(
+                                        new Subject("beijing", "fabric"),
+                                        Fabrics.AUTHORITY,
+                                        new Scope.Fabric(),
+                                        settings,
+                                        1)));
+        IntStream.range(0, edges + 2)
+                .forEach(number -> all.add(grant(number, pods(number), false, 1)));
+        return Fabrics.view(all);
+    }
+
+    /** Returns the argument for {@link View#update} after an edge has received a new grant. */
+    public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
+        return Map.of(
+                new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
+    }
+
+    private static DecodedRecord grant(int number, Cidr pods, boolean denied, int version) {
+        var roles =
+                number == 0
+                        ? Set.of(Role.CLOUD, Role.CONNECTOR)
+                        : Set.of(number == 1 ? Role.AGENT : Role.EDGE);
+        var node = Fabrics.subject(number);
+        return Fabrics.decoded(
+                node,
+                Fabrics.AUTHORITY,
+                new Scope.OfNode(node),
+                new Payload.NodeGrant(
+                        "node" + number,
+                        new TreeSet<>(roles),
+                        "site" + number,
+                        "",
+                        "",
+                        Fabrics.fabricAddress(number),
+                        new TreeSet<>(Set.of(pods)),
+                        List.of(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        Fabrics.key(256 + number),
+                        Fabrics.ikeKey(number),
+                        Bytes.EMPTY,
+                        new CloudAccess(denied, new TreeSet<>()),
+                        0),
+                version);
+    }
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan.service;
+
+import static io.selvedge.replication.gossip.TestRecords.FABRIC;
+import static io.selvedge.replication.gossip.TestRecords.FIRST;
+import static io.selvedge.replication.gossip.TestRecords.node;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.Planner;
+import io.selvedge.replication.gossip.TestRecords;
+import io.selvedge.replication.service.Services;
+import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The services, view and link states of node 1, for tests of endpoint selection.
+ *
+ * <p>Node 0 is the cloud node. Node 2 shares the site of node 1, node 16 its zone, node 17 its
+ * region, and node 18 only its Community. Node 3 is at the same site, but outside the Community.
+ */
+public final class ServiceFixture {
+    static final String TILL = "shop/till";
+    static final List<Integer> NODES = List.of(0, 1, 2, 3, 16, 17, 18);
+
+    private static final HostConfig DEFAULTS =
+            new HostConfig(
+                    "ipsec0",
+                    "ipsec1",
+                    "selvedge0",
+                    "cni0",
+                    7946,
+                    7948,
+                    2551,
+                    0,
+                    true,
+                    false,
+                    List.of());
+
+    final Map<Subject, PeerLink> links = new HashMap<>();
+    Services services = Services.NONE;
+    View view;
+    private long sequence;
+
+    public ServiceFixture() {
+        var records =
+                new ArrayList<>(
+                        List.of(
+                                TestRecords.trusted(FIRST),
+                                TestRecords.writtenBy(
+                                        FIRST,
+                                        new Subject("beijing", "settings"),
+                                        FABRIC,
+                                        TestRecords.settings("beijing"))));
+        NODES.forEach(number -> records.add(TestRecords.granted(FIRST, number, grant(number))));
+        view = View.of(records, TestRecords.ROOT);
+        community(1, 2, 16, 17, 18);
+    }
+
+    private static Payload.NodeGrant grant(int number) {
+        var plain = TestRecords.grant(number);
+        return new Payload.NodeGrant(
+                plain.name(),
+                plain.roles(),
+                plain.site(),
+                number >= 1 && number <= 16 ? "a" : "z" + number,
+                number >= 1 && number <= 17 ? "north" : "south",
+                plain.fabricAddress(),
+                plain.podCidrs(),
+                plain.publicAddresses(),
+                plain.communities(),
+                plain.backbone(),
+                plain.recordKey(),
+                plain.ikeKey());
+    }
+
+    void community(Integer... members) {
+        var scope = new Scope.OfCommunity("line");
+        view =
+                view.update(
+                        Map.of(
+                                scope,
+                                List.of(
+                                        TestRecords.writtenBy(
+                                                FIRST,
+                                                new Subject("beijing", "line"),
+                                                scope,
+                                                TestRecords.line(members)))));
+    }
+
+    /** Publishes a record of a node about itself, replacing any earlier record of the same type. */
+    void publish(int number, Payload payload) {
+        var scope = TestRecords.scope(number);
+        var stored = new ArrayList<>(view.stored(scope));
+        stored.removeIf(record -> record.payload().type().equals(payload.type()));
+        stored.add(TestRecords.writtenBy(TestRecords.key(number), node(number), scope, payload));
+        view = view.update(Map.of(scope, stored));
+    }
+
+    public void claims(int number, LocalPods.Entry... entries) {
+        publish(number, new LocalPods(new TreeSet<>(List.of(entries)), false));
+    }
+
+    public static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
+        return new LocalPods.Entry(
+                TILL, pod, IpAddress.parse(address), claim, new Version(1, 1), 0);
+    }
+
+    public void link(int number, PeerLink.State state, int distance) {
+        links.put(node(number), new PeerLink(state, distance, 0));
+    }
+
+    /** Returns the pod {@code till-N} on node N. */
+    public static Pod pod(int number) {
+        return pod(number, ServiceSpec.Traits.DEFAULT);
+    }
+
+    public static Pod pod(int number, ServiceSpec.Traits traits) {
+        return new Pod(
+                node(number),
+                "till-" + number,
+                IpAddress.parse("10.244.%d.7".formatted(number)),
+                traits);
+    }
+
+    public static ServiceSpec till(Pod... pods) {
+        return service("till", 5, List.of(), false, List.of(pods));
+    }
+
+    public static ServiceSpec service(
+            String name,
+            int address,
+            List<ServiceSpec.Nearness> nearness,
+            boolean local,
+            Collection<Pod> pods) {
+        return new ServiceSpec(
+                "shop",
+                name,
+                List.of(IpAddress.parse("10.96.0." + address)),
+                new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 30_000 + address))),
+                0,
+                nearness.isEmpty()
+                        ? ServiceSpec.Distribution.EVEN
+                        : ServiceSpec.Distribution.NEAREST,
+                new TreeSet<>(pods),
+                new ServiceSpec.Options(
+                        new TreeMap<>(Map.of("app", name)),
+                        nearness,
+                        local,
+                        local,
+                        false,
+                        "",
+                        false));
+    }
+
+    public void putService(ServiceSpec service) {
+        services =
+                services.toBuilder().put(service.id(), service, new Version(1, ++sequence)).build();
+    }
+
+    public ServiceFacts facts() {
+        return new ServiceFacts(services, view, Planner.plan(node(1), view, DEFAULTS), links);
+    }
+
+    EndpointLocality locality() {
+        return Objects.requireNonNull(
+                EndpointLocality.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+    }
+
+    ServicePlanner planner(ServiceSpec service) {
+        putService(service);
+        return Objects.requireNonNull(
+                new FrontendTable(services, locality()).planner(service.id()));
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.replication.trust.Subscriptions;
+import io.selvedge.wire.GossipMessage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests that unresponsive neighbours are polled less and less often. */
+class PollBackoffTest {
+    private static final NeighbourInfo NEAR = new NeighbourInfo("s1", RateClass.EDGE);
+    private static final Bytes ANY = Bytes.of(new byte[16]);
+
+    private final TestGossip node =
+            new TestGossip(Subscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+
+    @Test
+    void pollsUnresponsiveNeighbourLessOften() {
+        node.addNeighbour(1, NEAR);
+        node.addNeighbour(2, NEAR);
+
+        var counts = countPolls(200, TestGossip.peer(1));
+
+        assertThat(counts.get(TestGossip.peer(2))).isBetween(6, 14);
+        assertThat(counts.get(TestGossip.peer(1))).isGreaterThan(180);
+    }
+
+    @Test
+    void keepsPollingEverySecondWhenAllAreUnresponsive() {
+        node.addNeighbour(1, NEAR);
+        node.addNeighbour(2, NEAR);
+
+        assertThat(countPolls(100, null).values().stream().mapToInt(each -> each).sum())
+                .isGreaterThanOrEqualTo(50);
+    }
+
+    @Test
+    void resetsBackoffOnAnyMessage() {
+        node.addNeighbour(1, NEAR);
+        node.addNeighbour(2, NEAR);
+        countPolls(100, TestGossip.peer(1));
+        assertThat(wasRecentlySeenAt(50)).isFalse();
+
+        node.receive(TestGossip.peer(2), new GossipMessage.Agreed(ANY));
+
+        assertThat(wasRecentlySeenAt(50)).isTrue();
+        assertThat(wasRecentlySeenAt(58)).isFalse();
+        assertThat(countPolls(6, TestGossip.peer(1)).getOrDefault(TestGossip.peer(2), 0))
+                .isPositive();
+    }
+
+    private boolean wasRecentlySeenAt(long second) {
+        var now = Instant.ofEpochSecond(second);
+        return node.gossip.wasSeenWithin(Duration.ofSeconds(5), TestGossip.peer(2), now);
+    }
+
+    @Test
+    void pollsNeighbourImmediatelyWhenReachableAgain() {
+        node.addNeighbour(1, NEAR);
+        node.addNeighbour(2, NEAR);
+        countPolls(100, TestGossip.peer(1));
+
+        node.on(
+                new Gossip.NeighboursChanged(
+                        "s0", RateClass.EDGE, new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
+
+        assertThat(TestGossip.polled(node.addNeighbour(2, NEAR)))
+                .containsExactly(TestGossip.peer(2));
+    }
+
+    private Map<Subject, Integer> countPolls(int ticks, @Nullable Subject responsive) {
+        var counts = new HashMap<Subject, Integer>();
+        for (int i = 0; i < ticks; i++) {
+            for (var polled : TestGossip.polled(node.tick())) {
+                counts.merge(polled, 1, Integer::sum);
+                if (polled.equals(responsive)) {
+                    node.receive(polled, new GossipMessage.Agreed(ANY));
+                }
+            }
+        }
+        return counts;
+    }
+}

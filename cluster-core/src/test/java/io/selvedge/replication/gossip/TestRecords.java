@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.AuthorityConstraints;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Header;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Role;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.model.Version;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Builds unsigned records that are treated as verified, for tests of the trust rules. Nodes are
+ * identified by number, and node 0 is the connector. There are keys for a root, two authorities and
+ * two site authorities.
+ */
+public final class TestRecords {
+    public static final RecordKey ROOT = key(1_000_000);
+    public static final RecordKey FIRST = key(1_000_001);
+    public static final RecordKey SECOND = key(1_000_002);
+    public static final RecordKey PLANT = key(1_000_003);
+    public static final RecordKey OTHER_PLANT = key(1_000_004);
+    public static final Scope FABRIC = new Scope.Fabric();
+
+    private TestRecords() {}
+
+    public static RecordKey key(int number) {
+        return new RecordKey(Bytes.ofHex("%064x".formatted(number)));
+    }
+
+    static IkeKey ikeKey(int number) {
+        return new IkeKey(Bytes.ofHex("%0182x".formatted(number)));
+    }
+
+    public static Subject node(int number) {
+        return new Subject("beijing", "uid-" + number);
+    }
+
+    public static Scope scope(int node) {
+        return new Scope.OfNode(node(node));
+    }
+
+    public static IpAddress address(int number) {
+        return Cidr.parse("100.71.0.0/16").address(number);
+    }
+
+    static Cidr pods(int number) {
+        return Cidr.parse("10.244.%d.0/24".formatted(number));
+    }
+
+    public static Payload.TrustBundle trust(RecordKey... keys) {
+        return new Payload.TrustBundle(
+                Stream.of(keys).map(key -> new Authority(key, constraints(key))).toList());
+    }
+
+    /**
+     * Returns the constraints of an authority. {@code PLANT} may grant nodes 1 to 15, and {@code
+     * OTHER_PLANT} may grant nodes 16 to 31.
+     */
+    private static AuthorityConstraints constraints(RecordKey key) {
+        if (key.equals(PLANT)) {
+            return plant("plant", "10.244.0.0/20", "100.71.0.0/28");
+        }
+        return key.equals(OTHER_PLANT)
+                ? plant("other", "10.244.16.0/20", "100.71.0.16/28")
+                : new AuthorityConstraints.Everything();
+    }
+
+    private static AuthorityConstraints plant(String site, String pods, String fabric) {
+        return new AuthorityConstraints.OfSites(
+                new TreeSet<>(List.of(site)),
+                new TreeSet<>(List.of(Cidr.parse(pods))),
+                Cidr.parse(fabric));
+    }
+
+    public static NodeGrant grant(int node) {
+        return grant(node, node, node, node);
+    }
+
+    /**
+     * Returns a grant with the address, pod CIDR and keys of the given node numbers. Node 0 is a
+     * connector. Any other node is an edge whose number determines its site.
+     */
+    public static NodeGrant grant(int node, int address, int pods, int keys) {
+        return new NodeGrant(
+                "node" + node,
+                new TreeSet<>(node == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
+                node == 0 ? "cloud" : node < 16 ? "plant" : "other",
+                "",
+                "",
+                address(address),
+                new TreeSet<>(List.of(pods(pods))),
+                List.of(),
+                new TreeSet<>(List.of("line")),
+                new TreeSet<>(),
+                key(keys),
+                ikeKey(keys));
+    }
+
+    public static Payload.FabricSettings settings(String cluster) {
+        return new Payload.FabricSettings(
+                cluster,
+                new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
+                new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
+                Cidr.parse("100.71.0.0/16"),
+                new TreeMap<>(Map.of(node(0), List.of(IpAddress.parse("10.99.1.2")))),
+                1400);
+    }
+
+    public static Payload.Community line(Integer... members) {
+        var subjects = Stream.of(members).map(TestRecords::node).toList();
+        return new Payload.Community("line", new TreeSet<>(subjects));
+    }
+
+    public static DecodedRecord writtenBy(
+            RecordKey writer, Subject subject, Scope scope, Payload payload) {
+        return writtenBy(writer, subject, scope, 1, 0, payload);
+    }
+
+    public static DecodedRecord writtenBy(
+            RecordKey writer,
+            Subject subject,
+            Scope scope,
+            long sequence,
+            long publication,
+            Payload payload) {
+        var version = new Version(1, sequence);
+        return new DecodedRecord(
+                new Header(payload.type(), subject, writer, scope, version, publication), payload);
+    }
+
+    public static DecodedRecord granted(RecordKey writer, int node, NodeGrant grant) {
+        return writtenBy(writer, node(node), scope(node), grant);
+    }
+
+    public static DecodedRecord granted(RecordKey writer, int node) {
+        return granted(writer, node, grant(node));
+    }
+
+    public static DecodedRecord trusted(RecordKey... keys) {
+        return writtenBy(ROOT, new Subject("beijing", "trust"), FABRIC, trust(keys));
+    }
+
+    public static DecodedRecord revoked(RecordKey by, RecordKey key) {
+        var subject = new Subject("beijing", "key:" + key.hex());
+        return writtenBy(by, subject, FABRIC, new Payload.Revocation(key, "test"));
+    }
+
+    public static View view(DecodedRecord... records) {
+        return View.of(List.of(records), ROOT);
+    }
+}

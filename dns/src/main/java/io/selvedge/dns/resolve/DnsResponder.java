@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dns.resolve;
+
+import io.selvedge.dns.message.DnsQuery;
+import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.message.ResponseWriter;
+import io.selvedge.dns.message.ResponseWriter.ServerFlags;
+import io.selvedge.dns.message.WireAnswer;
+import io.selvedge.dns.zone.LocalZones;
+import io.selvedge.dns.zone.ZoneAnswer;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.ServiceFacts;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers DNS queries. Local pods can resolve any name, while external clients can resolve only
+ * names in the {@code global} zone. To prevent amplification attacks, a UDP response to an external
+ * client is never larger than the query, unless a DNS cookie verifies the client's address. Not
+ * thread-safe.
+ */
+public final class DnsResponder {
+    private static final WireAnswer REFUSED_ANSWER = WireAnswer.empty(Rcode.REFUSED);
+    private static final IpAddress HOST = IpAddress.parse("127.0.0.1");
+
+    private final ResolveSettings settings;
+    private final DnsCounters counts;
+    private final UpstreamServers upstreams;
+    private final DnsForwarder forwarder;
+    private final ServerCookies cookies;
+    private final ResponseRateCounter rates;
+    private final QueryLog log;
+    private final ZoneAnswerCache zoneCache = new ZoneAnswerCache();
+    private final ResponseWriter writer = new ResponseWriter();
+    private LocalZones zones;
+
+    public DnsResponder(
+            ResolveSettings settings, ServiceFacts facts, ResolverIo io, DnsCounters counts) {
+        this.settings = settings;
+        this.counts = counts;
+        this.upstreams = new UpstreamServers(settings.forwards(), io);
+        this.forwarder = new DnsForwarder(settings, upstreams, io, counts);
+        this.cookies = new ServerCookies(io);
+        this.rates = new ResponseRateCounter(io);
+        this.log = new QueryLog(io);
+        this.zones = new LocalZones(settings.zones(), facts);
+    }
+
+    /** Replaces the data from which the local zones are answered, starting with the next query. */
+    public void update(ServiceFacts facts) {
+        zones = new LocalZones(settings.zones(), facts);
+        zoneCache.clear();
+    }
+
+    public UpstreamServers upstreams() {
+        return upstreams;
+    }
+
+    public QueryLog log() {
+        return log;
+    }
+
+    /**
+     * Handles the first {@code size} bytes of the query buffer, which may contain arbitrary data.
+     * Sends at most one response, either immediately or within a few seconds. The caller may reuse
+     * the buffer as soon as this method returns.
+     */
+    public void respond(DnsQuery query, int size, DnsClient requester) {
+        var fault = query.read(size);
+        if (fault == null) {
+            counts.add(DnsCounters.DropReason.MALFORMED);
+        } else if (!isWithinRate(query, requester)) {
+            counts.add(DnsCounters.DropReason.RATE);
+        } else if (fault != Rcode.NOERROR) {
+            send(query, requester, WireAnswer.empty(fault), ResponseOrigin.SERVER);
+        } else if (!query.isOrdinary()
+                || (!requester.client().local()
+                        && !query.request().question().name().isIn(ZoneSettings.GLOBAL))) {
+            send(query, requester, REFUSED_ANSWER, ResponseOrigin.SERVER);
+        } else {
+            var known = zoneCache.get(query);
+            if (known == null) {
+                lookUp(query, requester);
+            } else {
+                send(query, requester, known, ResponseOrigin.ZONE);
+            }
+        }
+    }
+
+    /**
+     * Applies the response rate limit. Every second excess query from an external client gets a
+     * truncated response, so that a client whose address is being spoofed can still retry over TCP.
+     */
+    private boolean isWithinRate(DnsQuery query, DnsClient requester) {
+        var client = requester.client();
+        int rate = client.local() ? settings.podRate() : settings.externalRate();
+        if (rate == 0
+                || requester.isTcp()
+                || (!client.local() && cookies.isValid(query.cookie(), client.address()))) {
+            return true;
+        }
+        int number = rates.count(client);
+        if (number > rate && number % 2 == 0 && !client.local()) {
+            requester.send(writer.bytes(), writer.truncate(query));
+        }
+        return number <= rate;
+    }
+
+    private void lookUp(DnsQuery query, DnsClient requester) {
+        var request = query.request();
+        var localAnswer = answerLocally(request.question());
+        if (localAnswer != null && localAnswer.alias() == null) {
+            var answer =
+                    new WireAnswer(
+                            request.question().name(),
+                            localAnswer.sections(),
+                            localAnswer.rotatable());
+            zoneCache.put(query, answer);
+            send(query, requester, answer, ResponseOrigin.ZONE);
+        } else {
+            var queryCopy = query.copy();
+            forward(
+                    request,
+                    localAnswer,
+                    requester.client().address(),
+                    (answer, origin) -> send(queryCopy, requester, answer, origin));
+        }
+    }
+
+    private @Nullable ZoneAnswer answerLocally(Question question) {
+        var answer = zones.answer(question);
+        return answer != null || upstreams.hasZoneForward(question.name())
+                ? answer
+                : zones.answerSearchPathName(question.name());
+    }
+
+    /**
+     * Forwards a question, or the target of a local CNAME, upstream. A local CNAME record is
+     * returned even if its target cannot be resolved.
+     */
+    private void forward(
+            Request request,
+            @Nullable ZoneAnswer localAnswer,
+            IpAddress client,
+            DnsForwarder.Listener listener) {
+        var target = localAnswer == null ? null : localAnswer.alias();
+        if (localAnswer == null || target == null) {
+            forwarder.resolve(request, client, listener);
+            return;
+        }
+        forwarder.resolve(
+                new Request(new Question(target, request.question().type()), false, false),
+                client,
+                (answer, _) -> {
+                    var whole =
+                            answer.rcode() == Rcode.SERVFAIL
+                                    ? localAnswer.sections()
+                                    : answer.sections(target)
+                                            .withAliases(localAnswer.sections().answers());
+                    listener.onAnswer(
+                            new WireAnswer(request.question().name(), whole, 0),
+                            ResponseOrigin.ZONE);
+                });
+    }
+
+    private void send(
+            DnsQuery query, DnsClient requester, WireAnswer answer, ResponseOrigin origin) {
+        var client = requester.client();
+        var cookie = query.cookie();
+        int limit =
+                requester.isTcp()
+                        ? ResponseWriter.SIZE_MAX
+                        : client.local() || cookies.isValid(cookie, client.address())
+                                ? query.udpLimit()
+                                : query.size();
+        var serverFlags =
+                origin == ResponseOrigin.ZONE
+                        ? (client.local()
+                                ? ServerFlags.AUTHORITATIVE_RECURSIVE
+                                : ServerFlags.AUTHORITATIVE_ONLY)
+                        : (client.local() ? ServerFlags.FORWARDED : ServerFlags.NONE);
+        int size =
+                writer.write(
+                        query,
+                        answer,
+                        serverFlags,
+                        limit,
+                        cookie == null ? null : cookies.issue(cookie, client.address()));
+        counts.add(origin, answer.rcode());
+        log.add(query, requester, answer.rcode(), origin);
+        requester.send(writer.bytes(), size);
+    }
+
+    /**
+     * Resolves a name as for a local pod, and passes the explanation to the callback immediately or
+     * within a few seconds. It uses the first of the questions that is forwarded or whose name
+     * exists in a local zone, and otherwise the last question.
+     */
+    public void explain(List<Question> questions, Consumer<Resolution> callback) {
+        var question = questions.getFirst();
+        var localAnswer = answerLocally(question);
+        if (questions.size() > 1
+                && localAnswer != null
+                && localAnswer.sections().rcode() == Rcode.NXDOMAIN
+                && localAnswer.endpoints().isEmpty()) {
+            explain(questions.subList(1, questions.size()), callback);
+        } else if (localAnswer != null && localAnswer.alias() == null) {
+            callback.accept(
+                    new Resolution(
+                            question,
+                            localAnswer.sections(),
+                            ResponseOrigin.ZONE,
+                            localAnswer.rule(),
+                            localAnswer.endpoints(),
+                            Map.of()));
+        } else {
+            forward(
+                    new Request(question, false, false),
+                    localAnswer,
+                    HOST,
+                    (answer, origin) -> {
+                        var states = upstreams.states();
+                        states.keySet()
+                                .retainAll(
+                                        upstreams.configuredFor(
+                                                localAnswer == null
+                                                        ? question.name()
+                                                        : Objects.requireNonNull(
+                                                                localAnswer.alias())));
+                        callback.accept(
+                                new Resolution(
+                                        question,
+                                        answer.sections(question.name()),
+                                        origin,
+                                        localAnswer == null
+                                                ? "the name is not in a zone of this node, so the"
+                                                        + " query is forwarded upstream"
+                                                : localAnswer.rule(),
+                                        List.of(),
+                                        states));
+                    });
+        }
+    }
+}

@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.join.Invitation;
+import io.selvedge.replication.record.Sha256;
+import io.selvedge.socket.LineClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests enrollment on two hosts using only {@code selvedge enroll} and {@code selvedge node},
+ * without the lab. Requires root.
+ */
+@Tag("lab")
+class EnrollmentIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(150);
+    private static final String PREFIX = "selvenrol" + ProcessHandle.current().pid();
+    private static final String FABRIC =
+            """
+            apiVersion: selvedge.io/v1alpha1
+            kind: Fabric
+            metadata: { name: harbour }
+            spec:
+              clusterCIDRs: [10.244.0.0/16]
+              serviceCIDRs: [10.96.0.0/16]
+              connectors: [{ node: cloud1, publicAddresses: [10.88.0.1] }]
+            """;
+    private static final Pattern TOKEN = Pattern.compile("selvedge join (\\S+)\\s");
+
+    @TempDir private Path directory;
+
+    @BeforeEach
+    void createHosts() throws IOException, InterruptedException {
+        for (int i = 1; i <= 2; i++) {
+            run("ip netns add " + netns(i));
+        }
+        run("ip link add eth0 netns %s type veth peer eth0 netns %s".formatted(netns(1), netns(2)));
+        for (int i = 1; i <= 2; i++) {
+            run("ip -n %s link set lo up".formatted(netns(i)));
+            run("ip -n %s address add 10.88.0.%d/24 dev eth0".formatted(netns(i), i));
+            run("ip -n %s link set eth0 up".formatted(netns(i)));
+        }
+        var intent = Files.createDirectory(directory.resolve("intent"));
+        Files.writeString(intent.resolve("fabric.yaml"), FABRIC);
+        declare("cloud1", "node-role.kubernetes.io/connector", 0);
+        declare("edge1", "node-role.kubernetes.io/edge", 1);
+    }
+
+    /**
+     * Kills all processes in the namespaces, including the IKE daemons that outlive their nodes,
+     * and deletes the namespaces.
+     */
+    @AfterEach
+    void deleteHosts() throws IOException, InterruptedException {
+        for (int i = 1; i <= 2; i++) {
+            for (var pid : run("ip netns pids " + netns(i)).lines().toList()) {
+                var process = ProcessHandle.of(Long.parseLong(pid.strip()));
+                process.ifPresent(ProcessHandle::destroyForcibly);
+                process.ifPresent(ended -> ended.onExit().join());
+            }
+            run("ip netns del " + netns(i));
+        }
+        for (var namespace : run("ip netns list").lines().toList()) {
+            if (namespace.startsWith(PREFIX)) {
+                run("ip netns del " + namespace.split(" ", -1)[0]);
+            }
+        }
+    }
+
+    @Test
+    void startsNodesFromEnrollCommandOutputAlone() throws IOException, InterruptedException {
+        selvedge("enroll root --to root");
+        selvedge("enroll authority --fabric harbour --root root --to authority");
+        assertThat(selvedge("enroll node --authority authority --manifests intent --to enrolled"))
+                .contains("cloud1: ", "edge1: ");
+        Files.move(directory.resolve("root"), directory.resolve("put-away"));
+
+        start(1, "cloud1", authoritySettings());
+        start(2, "edge1", "");
+
+        await().atMost(TIMEOUT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() ->
+                        assertThat(status("edge1"))
+                                .contains(
+                                        "\"peer\":\"cloud1\",\"state\":\"up\"",
+                                        "\"health\":\"healthy\""));
+
+        checkHostsJoinByInvitation();
+
+        declare("edge2", "node-role.kubernetes.io/edge", 2);
+        assertThat(
+                        selvedge(
+                                "enroll node edge2 --authority authority --manifests intent"
+                                        + " --from cloud1 --to enrolled"))
+                .contains("edge2: ");
+        assertThat(directory.resolve("enrolled/edge2/records")).isRegularFile();
+    }
+
+    /** Checks that the second host can join with invitations that the running cloud node issues. */
+    private void checkHostsJoinByInvitation() throws IOException, InterruptedException {
+        for (int i = 3; i <= 5; i++) {
+            declare("edge" + i, "node-role.kubernetes.io/edge", i);
+        }
+        var shortLived = invite("edge5", "--valid", "1s");
+        var expired = invitations(shortLived, 1).getFirst();
+        assertThat(shortLived.process().waitFor())
+                .as(shortLived.readOutput())
+                .isEqualTo(ExitCode.FAILED.code());
+        assertThat(shortLived.readOutput())
+                .contains("nobody joined as edge5: its invitation has ended");
+
+        var inviteCommand = invite("edge3", "edge4");
+        var invitations = invitations(inviteCommand, 2);
+        assertThat(join(expired, ExitCode.REFUSED)).contains("this invitation ended at");
+        assertThat(join(withNodeName(invitations.getFirst(), "edge4"), ExitCode.REFUSED))
+                .contains("no invitation of edge4 has this secret");
+        assertThat(join(invitations.getFirst(), ExitCode.DONE))
+                .contains("this machine is edge3 of harbour: edge");
+        assertThat(join(invitations.getFirst(), ExitCode.REFUSED)).contains("was used already");
+
+        assertThat(cloud("revoke", "edge4")).contains("no invitation of it is left");
+        assertThat(inviteCommand.process().waitFor())
+                .as(inviteCommand.readOutput())
+                .isEqualTo(ExitCode.FAILED.code());
+        assertThat(inviteCommand.readOutput())
+                .contains("edge3 joined, with the key", "nobody joined as edge4");
+        var key = inviteCommand.readOutput().replaceAll("(?s).*with the key (\\w+).*", "$1");
+        assertThat(cloud("revoke", key)).contains("the key %s of edge3 is revoked".formatted(key));
+        assertThat(cloud("nodes"))
+                .containsPattern("edge3 +revoked")
+                .containsPattern("edge4 +wanted");
+    }
+
+    private ForkedSelvedge invite(String... arguments) throws IOException {
+        var command = new ArrayList<>(List.of("invite"));
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--config", directory.resolve("cloud1.conf").toString()));
+        return ForkedSelvedge.start(
+                enterHost(1),
+                directory.resolve("invited-" + arguments[0]),
+                command.toArray(String[]::new));
+    }
+
+    /**
+     * Waits until the {@code invite} command has printed the expected number of join tokens, and
+     * returns them.
+     */
+    private static List<String> invitations(ForkedSelvedge invite, int count) {
+        var found = new ArrayList<String>();
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> {
+                    found.clear();
+                    TOKEN.matcher(invite.readOutput())
+                            .results()
+                            .forEach(match -> found.add(match.group(1)));
+                    assertThat(found).as(invite.readOutput()).hasSize(count);
+                });
+        return found;
+    }
+
+    /** Returns a copy of the invitation token with a different node name. */
+    private static String withNodeName(String token, String node) {
+        var real = Invitation.parse(token);
+        return new Invitation(
+                        node,
+                        real.fabric(),
+                        real.addresses(),
+                        real.serverFingerprint(),
+                        real.expiresAt(),
+                        real.root(),
+                        real.authority(),
+                        real.ca(),
+                        real.secret())
+                .token();
+    }
+
+    /** Runs {@code selvedge join} on the second host, with a new directory for each call. */
+    private String join(String token, ExitCode expected) throws IOException, InterruptedException {
+        var at = Files.createTempDirectory(directory, "joined").resolve("enrolment");
+        var output = join(token, expected, at);
+        if (expected == ExitCode.DONE) {
+            assertThat(join(token, ExitCode.FAILED, at)).contains("is a node already");
+            Files.delete(at.resolveSibling("node.conf"));
+            var secretHash = Sha256.of(Invitation.parse(token).secret()).hex();
+            Files.writeString(at.resolve("invitation"), secretHash);
+            assertThat(join(token, expected, at))
+                    .as("a join that was interrupted before writing node.conf is resumed")
+                    .isEqualTo(output);
+            assertThat(join(token, ExitCode.FAILED, at)).contains("is a node already");
+        }
+        return output;
+    }
+
+    private String join(String token, ExitCode expected, Path at)
+            throws IOException, InterruptedException {
+        var joined =
+                ForkedSelvedge.start(
+                        enterHost(2),
+                        directory.resolve("joined.out"),
+                        "join",
+                        token,
+                        "--folder",
+                        at.toString());
+        assertThat(joined.process().waitFor()).as(joined.readOutput()).isEqualTo(expected.code());
+        return joined.readOutput();
+    }
+
+    private String cloud(String... arguments) throws IOException, InterruptedException {
+        return selvedge(String.join(" ", arguments) + " --config cloud1.conf");
+    }
+
+    private static List<String> enterHost(int host) {
+        return List.of("nsenter", "--net=/run/netns/" + netns(host));
+    }
+
+    private void declare(String node, String label, int number) throws IOException {
+        var file = directory.resolve("intent").resolve(node + ".yaml");
+        Files.writeString(
+                file,
+                """
+                apiVersion: v1
+                kind: Node
+                metadata: { name: %s, labels: { %s: "" } }
+                spec: { podCIDRs: [10.244.%d.0/24] }
+                """
+                        .formatted(node, label, number));
+    }
+
+    /**
+     * Returns the settings that {@code enroll node} prescribes for the cloud node that runs the
+     * authority.
+     */
+    private String authoritySettings() {
+        return """
+        intent { folder = "%1$s/intent", registrations = "%1$s/authority/registrations", state = "%1$s/authority" }
+        authority.journal = "h2:%1$s/authority/journal"
+        """
+                .formatted(directory);
+    }
+
+    private void start(int number, String node, String extraSettings) throws IOException {
+        var config = directory.resolve(node + ".conf");
+        Files.writeString(
+                config,
+                """
+                selvedge.node {
+                  name = %2$s, data-dir = "%1$s/%2$s", enrolment = "%1$s/enrolled/%2$s"
+                  cni { conf-dir = "%1$s/%2$s-cni", ipam-dir = "%1$s/%2$s-ipam" }
+                  cni.probe-namespace = %4$s-probe
+                  %3$s
+                }
+                """
+                        .formatted(directory, node, extraSettings, netns(number)));
+        ForkedSelvedge.start(
+                enterHost(number),
+                directory.resolve(node + ".log"),
+                "node",
+                "--config",
+                config.toString());
+    }
+
+    private String status(String node) throws IOException {
+        var socket = directory.resolve(node).resolve("node.sock");
+        var answer = new LineClient(socket, Duration.ofSeconds(3)).request("status");
+        return new String(answer, StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Runs a {@code selvedge} command to completion and returns its output. Option values are
+     * resolved against the test directory.
+     */
+    private String selvedge(String command) throws IOException, InterruptedException {
+        var arguments = command.split(" ");
+        for (int i = 1; i < arguments.length; i++) {
+            if (arguments[i - 1].startsWith("--") && !arguments[i - 1].equals("--fabric")) {
+                arguments[i] = directory.resolve(arguments[i]).toString();
+            }
+        }
+        var forked = ForkedSelvedge.start(directory.resolve("selvedge.out"), arguments);
+        assertThat(forked.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(forked.process().exitValue()).as(forked.readOutput()).isZero();
+        return forked.readOutput();
+    }
+
+    private static String netns(int number) {
+        return PREFIX + "-" + number;
+    }
+
+    private static String run(String command) throws IOException, InterruptedException {
+        var process = new ProcessBuilder(command.split(" ")).redirectErrorStream(true).start();
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as("%s: %s", command, output).isZero();
+        return output;
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.cli.support.Table;
+import io.selvedge.lab.ProgressPrinter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The benchmark results of this build, optionally compared with those of an earlier build.
+ *
+ * @param baseline the results of the earlier build, or null if only this build was measured
+ */
+record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries baseline) {
+
+    /**
+     * Measures the two builds alternately, so that background load on the host affects both
+     * equally.
+     */
+    static BuildComparison measure(
+            Benchmark benchmark,
+            GitCheckout current,
+            @Nullable GitCheckout baseline,
+            int rounds,
+            ProgressPrinter progress) {
+        var currentRounds = new ArrayList<List<Measurement>>();
+        var baselineRounds = new ArrayList<List<Measurement>>();
+        for (int round = 1; round <= rounds; round++) {
+            if (baseline != null) {
+                progress.print("round %d of %d: %s".formatted(round, rounds, baseline.name()));
+                baselineRounds.add(benchmark.measure(baseline));
+            }
+            progress.print("round %d of %d: %s".formatted(round, rounds, current.name()));
+            currentRounds.add(benchmark.measure(current));
+        }
+        return new BuildComparison(
+                new MeasurementSeries(current.name(), currentRounds),
+                baseline == null ? null : new MeasurementSeries(baseline.name(), baselineRounds));
+    }
+
+    String table() {
+        return baseline == null ? table(current) : table(current, baseline);
+    }
+
+    private static String table(MeasurementSeries series) {
+        var table = new Table("", series.build());
+        series.medians().forEach(measurement -> table.row(measurement.label(), measurement.text()));
+        return table.toString();
+    }
+
+    private static String table(MeasurementSeries current, MeasurementSeries baseline) {
+        var table = new Table("", baseline.build(), current.build(), "RATIO");
+        var now = current.medians();
+        var before = baseline.medians();
+        for (int i = 0; i < now.size(); i++) {
+            table.row(
+                    now.get(i).label(),
+                    before.get(i).text(),
+                    now.get(i).text(),
+                    (before.get(i).isLowerBound() ? "below " : "")
+                            + String.format(
+                                    Locale.ROOT,
+                                    "%.2f",
+                                    now.get(i).value() / before.get(i).value()));
+        }
+        return table.toString();
+    }
+
+    /** Returns the results as the JSON document that {@code docs/commands.md} describes. */
+    Map<String, Object> document() {
+        var document = new LinkedHashMap<String, Object>();
+        if (baseline != null) {
+            var ratios = new LinkedHashMap<String, Object>();
+            var before = baseline.medians();
+            for (int i = 0; i < before.size(); i++) {
+                double ratio = current.medians().get(i).value() / before.get(i).value();
+                ratios.put(
+                        before.get(i).name() + (before.get(i).isLowerBound() ? "AtMost" : ""),
+                        Math.round(ratio * 1_000) / 1_000.0);
+            }
+            document.put("ratios", ratios);
+            document.put("former", baseline.document());
+        }
+        document.put("current", current.document());
+        return document;
+    }
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.JvmCommand;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
+import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.model.Scope;
+import io.selvedge.node.settings.Identity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.DoubleStream;
+
+/**
+ * Measures a lab connector while a {@link Flooder} on another node floods it. Reports the
+ * additional CPU time of all the connector's processes, and the additional delay until an edge
+ * receives a change.
+ *
+ * @param first the message kind that is sent first, before the connector has throttled the sender;
+ *     the other kinds of its group follow
+ * @param oneMinute whether to send only the first kind, for one minute
+ */
+record FloodBenchmark(
+        Path manifests,
+        String hostile,
+        String flooded,
+        int rate,
+        Flooder.Kind first,
+        boolean oneMinute,
+        ProgressPrinter progress)
+        implements Benchmark {
+
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(20);
+    private static final Duration MEASURE_TIME = Duration.ofSeconds(10);
+    private static final int CHANGES = 10;
+
+    @Override
+    public List<Measurement> measure(GitCheckout build) {
+        try {
+            build.lab("up", "-f", manifests.toString());
+            return measure(LabSession.of(GitCheckout.LAB, progress).open());
+        } catch (IOException failed) {
+            throw new LabException("the flood benchmark failed: " + failed, failed);
+        } finally {
+            build.removeLab();
+        }
+    }
+
+    private List<Measurement> measure(Lab lab) throws IOException {
+        var connector = NetnsProcesses.of(lab.netns(flooded));
+        double baseDelay = changeDelays(lab).getFirst();
+        if (first.component() != Flooder.Component.FABRIC) {
+            lab.process(hostile).kill();
+        }
+        Await.sleep(SETTLE_TIME);
+        var idleSamples =
+                DoubleStream.generate(() -> cpuUsage(connector)).limit(5).summaryStatistics();
+        // Use the minimum of several samples, because a newly started JVM is still compiling code.
+        double idle = idleSamples.getMin();
+        var results = new ArrayList<Measurement>();
+        results.add(
+                new Measurement(
+                        "noise",
+                        "extra CPU time in the busiest %d s without a flood"
+                                .formatted(MEASURE_TIME.toSeconds()),
+                        Unit.MILLISECONDS,
+                        idleSamples.getMax() - idle));
+        if (oneMinute) {
+            results.addAll(firstMinute(lab, connector, idle));
+            return results;
+        }
+        var delays = new ArrayList<Double>();
+        // Measure CPU time and delays in separate passes, or the authority's work on the changes
+        // would be attributed to the flood.
+        results.add(
+                new Measurement(
+                        "onset",
+                        "extra CPU time in the first %d s: %s"
+                                .formatted(MEASURE_TIME.toSeconds(), name(first)),
+                        Unit.MILLISECONDS,
+                        cpuUsage(lab, connector, first) - idle));
+        for (var kind : first.sameComponent()) {
+            results.add(
+                    new Measurement(
+                            name(kind),
+                            "extra CPU time, sustained: " + name(kind),
+                            Unit.MILLISECONDS,
+                            cpuUsage(lab, connector, kind) - idle));
+        }
+        for (var kind : first.sameComponent()) {
+            var flooder = startFlooder(lab, kind);
+            try {
+                delays.addAll(changeDelays(lab));
+            } finally {
+                stopFlooder(flooder);
+            }
+        }
+
+        Collections.sort(delays);
+        results.add(
+                new Measurement(
+                        "delayP99",
+                        "extra delay of legitimate changes, p99",
+                        Unit.SECONDS,
+                        delays.get(Math.ceilDiv(delays.size() * 99, 100) - 1) - baseDelay));
+        return results;
+    }
+
+    private List<Measurement> firstMinute(Lab lab, NetnsProcesses connector, double idle)
+            throws IOException {
+        var flooder = startFlooder(lab, first);
+        try {
+            var extra =
+                    DoubleStream.generate(() -> cpuUsage(connector) - idle)
+                            .limit(Duration.ofMinutes(1).dividedBy(MEASURE_TIME))
+                            .summaryStatistics();
+            return List.of(
+                    new Measurement(
+                            "minute",
+                            "extra CPU time in the first minute: " + name(first),
+                            Unit.MILLISECONDS,
+                            extra.getAverage()),
+                    new Measurement(
+                            "dearest",
+                            "extra CPU time in the busiest %d s of that minute"
+                                    .formatted(MEASURE_TIME.toSeconds()),
+                            Unit.MILLISECONDS,
+                            extra.getMax()));
+        } finally {
+            stopFlooder(flooder);
+        }
+    }
+
+    private double cpuUsage(Lab lab, NetnsProcesses connector, Flooder.Kind kind)
+            throws IOException {
+        var flooder = startFlooder(lab, kind);
+        try {
+            return cpuUsage(connector);
+        } finally {
+            stopFlooder(flooder);
+        }
+    }
+
+    private static String name(Flooder.Kind kind) {
+        return kind.name().toLowerCase(Locale.ROOT);
+    }
+
+    private Process startFlooder(Lab lab, Flooder.Kind kind) throws IOException {
+        progress.print("sending %d messages per second: %s".formatted(rate, name(kind)));
+        var command =
+                JvmCommand.of(
+                        Flooder.class.getName(),
+                        List.of(
+                                lab.files().resolve("nodes", hostile, "node.conf").toString(),
+                                kind.name(),
+                                Integer.toString(rate)));
+        var flooder =
+                new ProcessBuilder(lab.netns(hostile).command(command))
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        if (flooder.getInputStream().read() < 0) {
+            throw new IOException("the flooder process exited before it started sending");
+        }
+        return flooder;
+    }
+
+    private static void stopFlooder(Process flooder) {
+        if (!flooder.isAlive()) {
+            throw new LabException(
+                    "the flooder process exited before the measurement was complete");
+        }
+        flooder.destroyForcibly().onExit().join();
+    }
+
+    private static double cpuUsage(NetnsProcesses node) {
+        var before = node.cpuTime();
+        long start = System.nanoTime();
+        Await.sleep(MEASURE_TIME);
+        return node.cpuTime().minus(before).toMillis() * 1e9 / (System.nanoTime() - start);
+    }
+
+    /**
+     * Changes the connector's Node manifest several times and returns the seconds until an edge had
+     * each new grant, in ascending order.
+     */
+    private static List<Double> changeDelays(Lab lab) throws IOException {
+        var file = lab.intentDirectory().resolve("nodes.yaml");
+        var scope =
+                new Scope.OfNode(
+                        Identity.load(lab.files().resolve("nodes/cloud1/enrolment")).subject());
+        var seconds = new ArrayList<Double>();
+        for (int i = 0; i < CHANGES; i++) {
+            var before = digestOf(lab, scope);
+            long start = System.nanoTime();
+            AtomicFile.write(
+                    file, Files.readString(file).replaceFirst("/zone: .*", "/zone: z" + start));
+            if (!Await.until(SETTLE_TIME, () -> !digestOf(lab, scope).equals(before))) {
+                throw new LabException(
+                        "a manifest change did not reach edge1 within " + SETTLE_TIME);
+            }
+            seconds.add((System.nanoTime() - start) / 1e9);
+        }
+        Collections.sort(seconds);
+        return seconds;
+    }
+
+    private static Object digestOf(Lab lab, Scope scope) {
+        var digests = (Map<?, ?>) lab.requireStatus("edge1").document().get("digests");
+        return Objects.requireNonNull(Objects.requireNonNull(digests).get(scope.toString()));
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProgressPrinter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures the resources that an idle edge uses: memory one minute after the lab has converged, and
+ * CPU time during the following minute. The edge with the most peers is measured.
+ *
+ * @param manifests the lab's manifests, which are the same for every build
+ */
+record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
+    private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
+
+    /**
+     * The measurement period. It covers every periodic task of an idle node except path MTU
+     * discovery.
+     */
+    private static final Duration MEASURE_TIME = Duration.ofMinutes(1);
+
+    @Override
+    public List<Measurement> measure(GitCheckout build) {
+        try {
+            build.lab("up", "-f", manifests.toString());
+            var edge = edge(build.lab("status", "-o", "json"));
+            var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
+            progress.print("the lab has converged; observing " + edge + " for two minutes");
+            Await.sleep(SETTLE_TIME);
+            return measureIdle(new NetnsProcesses(network));
+        } finally {
+            build.removeLab();
+        }
+    }
+
+    private static List<Measurement> measureIdle(NetnsProcesses edge) {
+        var jvm = edge.jvm();
+        var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
+        var anonymous =
+                measurement("anonymous", "  anonymous memory", Unit.BYTES, jvm.bytes("RssAnon"));
+        var threads = measurement("threads", "  threads", Unit.COUNT, jvm.number("Threads"));
+        var before = edge.cpuTime();
+        long written = edge.writes();
+        long start = System.nanoTime();
+        Await.sleep(MEASURE_TIME);
+        double seconds = (System.nanoTime() - start) / 1e9;
+        var cpuTime = edge.cpuTime().minus(before);
+        double writes = (edge.writes() - written) / seconds;
+        var jars = JarSizes.of(jvm.id());
+        return List.of(
+                rss,
+                anonymous,
+                threads,
+                measurement("cpu", "CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
+                measurement("writes", "write system calls", Unit.RATE, writes),
+                measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
+                measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));
+    }
+
+    private static Measurement measurement(String name, String label, Unit unit, Number value) {
+        return new Measurement(name, label, unit, value.doubleValue());
+    }
+
+    /**
+     * Returns the name of the edge with the most tunnels, given the output of {@code lab status -o
+     * json}.
+     */
+    static String edge(String status) {
+        try {
+            return list(JSON.std.mapFrom(status).get("nodes")).stream()
+                    .filter(node -> List.of("edge").equals(node.get("roles")))
+                    .max(Comparator.comparingInt(node -> list(node.get("tunnels")).size()))
+                    .map(node -> String.valueOf(node.get("node")))
+                    .orElseThrow(() -> new LabException("the lab has no edge node to measure"));
+        } catch (IOException malformed) {
+            throw new LabException(
+                    "failed to parse the output of 'lab status -o json': " + status, malformed);
+        }
+    }
+
+    @SuppressWarnings("unchecked") // All lists read from the status contain JSON objects.
+    private static List<Map<String, Object>> list(@Nullable Object value) {
+        return value instanceof List<?> list ? (List<Map<String, Object>>) list : List.of();
+    }
+}

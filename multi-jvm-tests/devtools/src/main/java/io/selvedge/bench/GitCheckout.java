@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.lab.Exec;
+import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.LabException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A Selvedge source tree that is run through its own launcher script, which builds the tree when
+ * necessary. It is either the tree of the running build, or an earlier commit in a temporary Git
+ * worktree that {@link #close} removes.
+ */
+public final class GitCheckout implements AutoCloseable {
+    private static final int ERROR_TAIL_LINES = 20;
+
+    /** The name of the lab that all benchmarks use. */
+    static final String LAB = "bench";
+
+    private final String name;
+    private final Path directory;
+    private final boolean temporary;
+
+    private GitCheckout(String name, Path directory, boolean temporary) {
+        this.name = name;
+        this.directory = directory;
+        this.temporary = temporary;
+    }
+
+    /** Returns the Git checkout that contains the given directory. */
+    public static GitCheckout containing(Path inside) {
+        var top = Path.of(git(inside, "rev-parse", "--show-toplevel"));
+        return new GitCheckout(git(top, "describe", "--always", "--dirty"), top, false);
+    }
+
+    /** Returns the Git checkout of the running build. */
+    static GitCheckout current() {
+        return containing(Path.of(System.getProperty("selvedge.dist", "")).toAbsolutePath());
+    }
+
+    /**
+     * Checks out a commit of the same repository into a temporary worktree. The caller must close
+     * the result.
+     *
+     * @param commit any Git revision, such as a hash or {@code HEAD~3}
+     */
+    public GitCheckout at(String commit) {
+        var hash = git(directory, "rev-parse", "--verify", "--short", commit + "^{commit}");
+        try {
+            var tree = Files.createTempDirectory("selvedge-" + hash + "-");
+            var checkout = new GitCheckout(hash, tree, true);
+            boolean done = false;
+            try {
+                git(directory, "worktree", "add", "--detach", tree.toString(), hash);
+                done = true;
+                return checkout;
+            } finally {
+                if (!done) {
+                    checkout.close();
+                }
+            }
+        } catch (IOException failure) {
+            throw new LabException(
+                    "failed to create a temporary directory for the worktree of "
+                            + hash
+                            + ": "
+                            + failure,
+                    failure);
+        }
+    }
+
+    /**
+     * Returns the name of the checked-out commit, with the suffix {@code -dirty} if files have been
+     * modified.
+     */
+    public String name() {
+        return name;
+    }
+
+    boolean isBaseline() {
+        return temporary;
+    }
+
+    public Path file(String path) {
+        return directory.resolve(path);
+    }
+
+    /**
+     * Runs a {@code selvedge} command with this checkout's launcher and returns its standard
+     * output.
+     *
+     * @throws LabException if the command fails; the message includes its last lines of output
+     */
+    public String selvedge(String... arguments) {
+        var command = new ArrayList<>(List.of(file("selvedge").toString()));
+        command.addAll(List.of(arguments));
+        var result = Exec.run(command, "");
+        if (result.code() == 0) {
+            return result.out();
+        }
+        var output = (result.out() + result.err()).lines().toList();
+        var last = output.subList(Math.max(0, output.size() - ERROR_TAIL_LINES), output.size());
+        throw new LabException(
+                "'selvedge %s' of build %s exited with code %d:%n%s"
+                        .formatted(
+                                String.join(" ", arguments),
+                                name,
+                                result.code(),
+                                String.join("\n", last)));
+    }
+
+    /** Runs a {@code selvedge lab} subcommand on the benchmark lab and returns its output. */
+    String lab(String... arguments) {
+        var command = Stream.concat(Stream.of("lab", "--lab", LAB), Stream.of(arguments));
+        return selvedge(command.toArray(String[]::new));
+    }
+
+    /** Removes the benchmark lab, even if the current thread has been interrupted. */
+    void removeLab() {
+        InterruptGuard.runCleanup(() -> lab("down"));
+    }
+
+    /**
+     * Builds the source tree and its class data sharing (CDS) archives, so that no measurement
+     * includes that work.
+     */
+    void build() {
+        selvedge("version");
+        // An older launcher has already created all archives at this point, and rejects this
+        // command.
+        Exec.run(List.of(file("selvedge").toString(), "build"), "");
+    }
+
+    /**
+     * Removes the temporary worktree and its build output, even if the thread has been interrupted.
+     * Does nothing for a checkout that is not temporary.
+     */
+    @Override
+    public void close() {
+        if (temporary) {
+            InterruptGuard.runCleanup(
+                    () -> git(directory, "worktree", "remove", "--force", directory.toString()));
+        }
+    }
+
+    private static String git(Path directory, String... arguments) {
+        var command = new ArrayList<>(List.of("git", "-C", directory.toString()));
+        command.addAll(List.of(arguments));
+        var result = Exec.run(command, "");
+        if (result.code() != 0) {
+            throw new LabException(
+                    "git failed in %s: %s".formatted(directory, result.err().strip()));
+        }
+        return result.out().strip();
+    }
+}

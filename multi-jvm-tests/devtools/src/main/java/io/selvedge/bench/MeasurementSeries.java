@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The results of all benchmark rounds for one build. Every round contains the same quantities in
+ * the same order.
+ */
+record MeasurementSeries(String build, List<List<Measurement>> rounds) {
+    MeasurementSeries {
+        rounds = rounds.stream().map(List::copyOf).toList();
+    }
+
+    /** Returns the median of each quantity over all rounds. */
+    List<Measurement> medians() {
+        var first = rounds.getFirst();
+        return first.stream().map(measurement -> median(first.indexOf(measurement))).toList();
+    }
+
+    private Measurement median(int quantity) {
+        var sorted = rounds.stream().mapToDouble(round -> round.get(quantity).value()).sorted();
+        double[] values = sorted.toArray();
+        int middle = values.length / 2;
+        double value =
+                values.length % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
+        return rounds.stream()
+                .map(round -> round.get(quantity))
+                .filter(Measurement::isLowerBound)
+                .findFirst()
+                .orElse(rounds.getFirst().get(quantity))
+                .withValue(value);
+    }
+
+    Map<String, Object> document() {
+        var document = new LinkedHashMap<String, Object>();
+        document.put("build", build);
+        document.putAll(values(medians()));
+        document.put("rounds", rounds.stream().map(MeasurementSeries::values).toList());
+        return document;
+    }
+
+    private static Map<String, Object> values(List<Measurement> measurements) {
+        var values = new LinkedHashMap<String, Object>();
+        measurements.forEach(measurement ->
+                values.put(
+                        measurement.name() + (measurement.isLowerBound() ? "AtLeast" : ""),
+                        measurement.rounded()));
+        return values;
+    }
+}

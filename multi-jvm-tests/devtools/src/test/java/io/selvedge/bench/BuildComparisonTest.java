@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.node.testing.JsonSchemas;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.DoubleStream;
+import org.assertj.core.api.InstanceOfAssertFactories;
+import org.junit.jupiter.api.Test;
+
+class BuildComparisonTest {
+    private static final MeasurementSeries BASELINE = series("e24c6b9", 200, 100, 900);
+    private static final MeasurementSeries CURRENT = series("0123456", 80, 70, 50);
+
+    @Test
+    void computesRatiosFromMedians() {
+        var document = new BuildComparison(CURRENT, BASELINE).document();
+        assertThat(document.get("ratios")).isEqualTo(Map.of("rss", 0.35, "cpu", 0.35));
+        assertThat(document.get("former"))
+                .asInstanceOf(InstanceOfAssertFactories.MAP)
+                .containsEntry("build", "e24c6b9")
+                .containsEntry("rss", 200L << 20)
+                .containsEntry("cpu", 200.0);
+    }
+
+    @Test
+    void formatsComparisonAsTable() {
+        assertThat(new BuildComparison(CURRENT, BASELINE).table())
+                .isEqualTo(
+                        """
+                                e24c6b9     0123456    RATIO
+                        memory  200.0 MiB   70.0 MiB   0.35
+                        time    200.0 ms/s  70.0 ms/s  0.35
+                        """);
+    }
+
+    @Test
+    void jsonOutputMatchesSchema() {
+        for (var compared :
+                List.of(
+                        new BuildComparison(CURRENT, BASELINE),
+                        new BuildComparison(CURRENT, null))) {
+            assertThat(
+                            JsonSchemas.violations(
+                                    "bench.schema.json", OutputOption.json(compared.document())))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void reportsTimedOutMeasurementAsBound() {
+        var timedOut = new Measurement("quiet", "all answer", Unit.SECONDS_AT_LEAST, 900);
+        var completed = new Measurement("quiet", "all answer", Unit.SECONDS, 180);
+        var compared =
+                new BuildComparison(
+                        new MeasurementSeries("now", List.of(List.of(completed))),
+                        new MeasurementSeries(
+                                "then",
+                                List.of(List.of(completed.withValue(900)), List.of(timedOut))));
+
+        assertThat(compared.document().get("ratios")).isEqualTo(Map.of("quietAtMost", 0.2));
+        assertThat(compared.table()).contains("above 900 s", "below 0.20");
+    }
+
+    @Test
+    void omitsRatiosWithoutBaseline() {
+        var alone = new BuildComparison(CURRENT, null);
+        assertThat(alone.document()).containsOnlyKeys("current");
+        assertThat(alone.table()).doesNotContain("RATIO").contains("70.0 MiB");
+    }
+
+    private static MeasurementSeries series(String build, double... values) {
+        return new MeasurementSeries(
+                build,
+                DoubleStream.of(values)
+                        .mapToObj(value ->
+                                List.of(
+                                        new Measurement(
+                                                "rss", "memory", Unit.BYTES, value * (1 << 20)),
+                                        new Measurement("cpu", "time", Unit.MILLISECONDS, value)))
+                        .toList());
+    }
+}

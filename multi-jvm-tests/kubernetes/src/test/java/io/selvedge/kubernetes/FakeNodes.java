@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.kube.model.JoinConfig;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordKey;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fake of a cluster's kubelets and of the status that their agent pods report over the fabric. A
+ * pod with the image "broken" never starts.
+ */
+final class FakeNodes implements Operator.Host {
+
+    private final KubernetesClient admin;
+    private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
+    private final Set<String> joined = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Intent wanted;
+    private volatile @Nullable String trouble;
+
+    FakeNodes(KubernetesClient admin) {
+        this.admin = admin;
+    }
+
+    /**
+     * Returns the mutable set of nodes that are unreachable over the fabric, although Kubernetes
+     * has not noticed.
+     */
+    Set<String> unreachable() {
+        return unreachable;
+    }
+
+    void onIntent(DeclaredObjects declared) {
+        if (declared instanceof DeclaredObjects.Snapshot whole
+                && IntentAssembler.assemble("test", whole, LastGoodObjects.EMPTY)
+                        instanceof IntentResult.Loaded loaded) {
+            wanted = loaded.intent();
+        }
+    }
+
+    /**
+     * Performs one pending kubelet action, which is deleting or starting a pod. Returns false if no
+     * action is pending.
+     */
+    boolean step() {
+        for (var pod : scheduledPods()) {
+            if (pod.isMarkedForDeletion()) {
+                var _ = admin.resource(pod).withGracePeriod(0).delete();
+                return true;
+            }
+            if (!isRunning(pod) && !image(pod).equals("broken")) {
+                joined.add(pod.getSpec().getNodeName());
+                var _ =
+                        admin.resource(pod)
+                                .subresource("status")
+                                .patch(
+                                        PatchContext.of(PatchType.JSON_MERGE),
+"""
+{"status": {"phase": "Running", "containerStatuses": [{"name": "node", "state": {"running": {}}}]}}\
+""");
+                return true;
+            }
+        }
+        return false;
+    }
+
+    List<Pod> scheduledPods() {
+        return admin.pods().inNamespace("selvedge").list().getItems().stream()
+                .filter(pod -> pod.getSpec().getNodeName() != null)
+                .toList();
+    }
+
+    static String image(Pod pod) {
+        return pod.getSpec().getContainers().getFirst().getImage();
+    }
+
+    static boolean isRunning(Pod pod) {
+        return !pod.isMarkedForDeletion() && pod.getStatus().getPhase().equals("Running");
+    }
+
+    @Nullable String trouble() {
+        return trouble;
+    }
+
+    @Override
+    public void reportError(@Nullable String why) {
+        trouble = why;
+    }
+
+    @Override
+    public boolean isLeader() {
+        return true;
+    }
+
+    @Override
+    public @Nullable Intent intent() {
+        return wanted;
+    }
+
+    @Override
+    public Map<String, NodeGrant> grants() {
+        return joined.stream().collect(Collectors.toMap(node -> node, FakeNodes::grant));
+    }
+
+    private static NodeGrant grant(String node) {
+        var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
+        return new NodeGrant(
+                node,
+                new TreeSet<>(),
+                "",
+                "",
+                "",
+                pods.base(),
+                new TreeSet<>(Set.of(pods)),
+                List.of(),
+                new TreeSet<>(),
+                new TreeSet<>(),
+                new RecordKey(Bytes.of(new byte[32])),
+                new IkeKey(Bytes.of(new byte[91])));
+    }
+
+    @Override
+    public JoinConfig joinConfig(List<String> edges) {
+        return new JoinConfig(
+                "00",
+                "entrance",
+                "selvedge.io/beijing",
+                edges.stream()
+                        .filter(edge -> !joined.contains(edge))
+                        .collect(Collectors.toMap(edge -> edge, edge -> "for " + edge)));
+    }
+
+    @Override
+    public Map<String, NodePollResult.NodeReport> pollNodes() {
+        var results = new HashMap<String, NodePollResult.NodeReport>();
+        for (var pod : scheduledPods()) {
+            var node = pod.getSpec().getNodeName();
+            // A deleted pod still responds until it has terminated.
+            results.put(
+                    node,
+                    new NodePollResult.NodeReport(
+                            pod.getStatus().getPhase().equals("Running")
+                                    && !unreachable.contains(node),
+                            true,
+                            9,
+                            Set.of(),
+                            true));
+        }
+        return results;
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kubernetes;
+
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.GrantIssuer;
+import io.selvedge.enrollment.InvitationIssuer;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.ClusterSettings;
+import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Slot;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.Faults;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BinaryOperator;
+
+/**
+ * Runs the production authority of a cloud node in the test JVM, with token enrollment enabled.
+ * Records are stored in a map instead of being replicated by a node agent.
+ */
+final class StandaloneAuthority implements AutoCloseable {
+    private final Map<Slot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
+    private final Identity identity;
+    private final NodeAuthority authority;
+    private final AkkaClusterManager akkaCluster;
+    private final InvitationIssuer invitationIssuer;
+
+    /**
+     * Enrolls {@code node0} from the manifests into an empty directory and starts its authority.
+     */
+    StandaloneAuthority(Path directory, String manifests, Path kubeconfig) throws IOException {
+        var state = enroll(directory, manifests);
+        int port = ControlPlane.freePort();
+        var settings =
+                NodeSettings.load(
+                        Files.writeString(
+                                directory.resolve("node.conf"),
+                                """
+                                selvedge.node {
+                                  name = node0, data-dir = "%1$s", enrolment = "%2$s/node0"
+                                  intent { kubernetes = "%3$s", registrations = "%1$s/registrations", state = "%1$s" }
+                                  authority { tokens { accepted = on, port = %4$d }, removal-limit = 1 }
+                                }
+                                """
+                                        .formatted(state.path(), directory, kubeconfig, port)));
+        identity = Identity.load(settings.enrollment());
+        publish(identity.records());
+        authority =
+                NodeAuthority.Provider.find()
+                        .orElseThrow()
+                        .open(
+                                settings,
+                                new NodeAuthority.Host(
+                                        identity,
+                                        this::view,
+                                        new Faults(),
+                                        (_, _) ->
+                                                CompletableFuture.failedStage(
+                                                        new TimeoutException()),
+                                        Map::of,
+                                        _ -> "{\"status\":503}",
+                                        (_, _) -> {},
+                                        writer ->
+                                                CompletableFuture.completedStage(
+                                                        storedRecords.values().stream()
+                                                                .filter(each ->
+                                                                        each.header()
+                                                                                .writer()
+                                                                                .equals(writer))
+                                                                .toList()),
+                                        this::publish));
+        var address = IpAddress.parse("127.0.84.1");
+        var clusterSettings =
+                new ClusterSettings(
+                        address,
+                        settings.clusterPort(),
+                        ClusterSettings.CLOUD,
+                        identity.grant().roles(),
+                        TlsStores.in(settings.enrollment()));
+        akkaCluster =
+                AkkaClusterManager.start(
+                        clusterSettings,
+                        ClusterTimings.defaults(),
+                        () -> true,
+                        authority.component());
+        akkaCluster.update(List.of(address));
+        GrantIssuer grantIssuer =
+                (_, decided) ->
+                        new GrantIssuer.Published(
+                                await().atMost(Duration.ofMinutes(1))
+                                        .until(() -> List.copyOf(storedRecords.values()), decided),
+                                List.of());
+        invitationIssuer =
+                new InvitationIssuer(
+                        new NodeEnrollment(state, state.path(), grantIssuer),
+                        List.of("127.0.0.1:" + port),
+                        identity.grant().ikeKey());
+    }
+
+    private static AuthorityDirectory enroll(Path directory, String manifests) throws IOException {
+        var random = new SecureRandom();
+        var state =
+                AuthorityDirectory.create(
+                        directory.resolve("authority"),
+                        RootKeyDirectory.create(directory.resolve("root"), random).signer(),
+                        "beijing",
+                        random);
+        AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
+        var offline =
+                new OfflineAuthority(
+                        JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
+        new NodeEnrollment(state, directory.resolve("intent"), offline)
+                .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));
+        return state;
+    }
+
+    /** Returns the invitation issuer that an administrator would use on the cloud node. */
+    InvitationIssuer invitationIssuer() {
+        return invitationIssuer;
+    }
+
+    View view() {
+        return View.of(
+                storedRecords.values().stream()
+                        .flatMap(record -> record.decode().stream())
+                        .toList(),
+                identity.root());
+    }
+
+    private void publish(List<SignedRecord> records) {
+        records.forEach(record ->
+                storedRecords.merge(
+                        record.slot(),
+                        record,
+                        BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version))));
+    }
+
+    @Override
+    public void close() {
+        akkaCluster.close();
+        await().atMost(Duration.ofMinutes(1)).until(() -> akkaCluster.uptime().isZero());
+        authority.close();
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.disk.AtomicFile;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restarts pods and power-cycles hosts in a lab without updating the API server or the manifests.
+ * This simulates a kubelet that acts on its own on a disconnected edge node.
+ */
+public final class LabFaultInjector {
+    private static final Duration CONFLIST_TIMEOUT = Duration.ofMinutes(1);
+
+    private final LabPaths paths;
+    private final Lab lab;
+    private final LabPods pods;
+
+    LabFaultInjector(LabPaths paths, Lab lab) {
+        if (LabKubelets.isEnabled(paths)) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    "the pods of this lab are managed by kubelets; to restart a"
+                            + " pod, run 'selvedge lab kubectl -- delete pod NAME'");
+        }
+        this.paths = paths;
+        this.lab = lab;
+        this.pods = new LabPods(paths);
+    }
+
+    /**
+     * Deletes and recreates a pod, and returns the lab with its updated topology.
+     *
+     * @param node the node to start the pod on, or null for its current node
+     * @param newAddress whether the pod gets a new IP address instead of its previous one
+     */
+    public Lab restart(String name, @Nullable String node, boolean newAddress) {
+        var before =
+                lab.topology().pods().stream()
+                        .filter(pod -> pod.name().equals(name))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new LabException(
+                                        ExitCode.NOT_FOUND,
+                                        "pod '%s' not found; available pods: %s"
+                                                .formatted(name, lab.podAddresses().keySet())));
+        var after = new LabTopology.Pod(name, node == null ? before.node() : lab.host(node).name());
+        pods.remove(before);
+        if (newAddress) {
+            pods.clearPreviousAddresses(after.node());
+        }
+        var topology = lab.topology();
+        try {
+            AtomicFile.write(
+                    paths.labDocument(),
+                    LabDocument.text(
+                            paths.lab(),
+                            new LabTopology(
+                                    topology.sites(),
+                                    topology.nodes(),
+                                    topology.pods().stream()
+                                            .map(pod -> pod.equals(before) ? after : pod)
+                                            .toList())));
+        } catch (IOException e) {
+            throw new LabException("failed to write " + paths.labDocument(), e);
+        }
+        pods.add(after);
+        return lab.reload();
+    }
+
+    /**
+     * Simulates a power failure of an edge host, which loses its processes, its pods and all kernel
+     * networking state.
+     */
+    public void powerOff(String node) {
+        var host = lab.host(node);
+        if (!lab.fabric().member(node).isEdge()) {
+            throw new LabException(
+                    ExitCode.USAGE,
+                    ("%s is not an edge node and cannot be rebooted; to kill its JVM"
+                                    + " instead, run 'selvedge lab kill %1$s'")
+                            .formatted(node));
+        }
+        lab.powerOff(host);
+    }
+
+    /**
+     * Boots a host in the least favorable order that its systemd units allow: first the boot-time
+     * firewall, then the pods, and the Selvedge node last.
+     *
+     * @param newAddress whether the pods get new IP addresses instead of their previous ones
+     */
+    public void powerOn(String node, boolean newAddresses) {
+        powerOnWithoutNode(node, newAddresses);
+        lab.process(node).boot();
+    }
+
+    /**
+     * Boots a host's firewall and pods like {@link #powerOn}, but does not start the Selvedge node.
+     */
+    public void powerOnWithoutNode(String node, boolean newAddresses) {
+        new LabNetwork(paths, lab.topology()).attach(lab.host(node));
+        paths.netns(node)
+                .runOrThrow(
+                        "sh",
+                        "-c",
+                        "nft -f \"$0/boot.nft\" && rm -f \"$1\"/selvedge/[0-9a-f]*",
+                        paths.data(node).toString(),
+                        paths.addressLeases(node).toString());
+        if (newAddresses) {
+            pods.clearPreviousAddresses(node);
+        }
+        pods.createOn(node, lab.topology(), CONFLIST_TIMEOUT);
+    }
+}

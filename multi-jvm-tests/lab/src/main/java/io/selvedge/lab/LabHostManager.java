@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.lab;
+
+import io.selvedge.apply.ManifestLocation;
+import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.Rollout;
+import io.selvedge.apply.RolloutObserver;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.RunningAuthority;
+import io.selvedge.intent.directory.ManifestChange;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+
+/**
+ * Adds edge hosts to a running lab and removes them. If adding a host fails partway, the partial
+ * host is left in place for inspection, and {@link #remove} deletes it.
+ */
+final class LabHostManager {
+    /** The time to wait for the authority to confirm that a node's keys are revoked. */
+    private static final Duration REVOKE_TIMEOUT = Duration.ofMinutes(1);
+
+    private final LabPaths paths;
+    private final Lab lab;
+    private final ManifestLocation location;
+    private final ProgressPrinter progress;
+
+    LabHostManager(LabPaths paths, Lab lab, ProgressPrinter progress) {
+        this.paths = paths;
+        this.lab = lab;
+        this.location = lab.manifests();
+        this.progress = progress;
+    }
+
+    /**
+     * Adds an edge node with one pod, and waits until its tunnels to all allowed peers are healthy.
+     */
+    Lab add(String name, String site, SortedSet<String> communities, Duration timeout)
+            throws IOException, InterruptedException {
+        var topology = lab.topology().with(name, site);
+        var node = topology.node(name);
+        boolean usesNat = topology.siteOf(node).nat();
+        change(
+                EdgeManifestEditor.of(location)
+                        .addEdge(
+                                name,
+                                site,
+                                usesNat ? List.of() : List.of(node.address()),
+                                communities));
+        var member =
+                new LabFabric.Member(
+                        name,
+                        List.of("edge"),
+                        site,
+                        "",
+                        EdgeManifestEditor.of(location).communitiesOf(name));
+        // Write the fabric before the topology (and the reverse in remove), so that every node in
+        // the topology is always a member of the fabric.
+        lab.fabric().with(member).write(paths.fabric());
+        write(topology);
+        progress.print(
+                "declared node %s with Communities %s".formatted(name, member.communities()));
+
+        new LabNetwork(paths, topology).attach(node);
+        progress.print(
+                "attached %s to site %s with address %s".formatted(name, site, node.address()));
+        progress.print(new JoiningHost(paths, lab.fabric().authority(), name).join());
+
+        NodeConfig.write(paths, name, NodeConfig.IntentMode.NONE);
+        new NodeProcess(paths, name).start();
+        new LabPods(paths).createOn(name, topology, timeout);
+        progress.print("started %s and its pod".formatted(name));
+        var updatedLab = lab.reload();
+        var status = updatedLab.awaitStatus(name, timeout);
+        lab.fabric()
+                .with(
+                        new LabFabric.Member(
+                                name,
+                                status.roles(),
+                                status.site(),
+                                status.fabricAddress(),
+                                member.communities()))
+                .write(paths.fabric());
+        if (!Await.until(timeout, () -> unhealthyPaths(updatedLab, name).isEmpty())) {
+            throw new LabException(
+                    ("node %s was added, but not all of its tunnels are healthy"
+                                    + " after %d s: %s")
+                            .formatted(
+                                    name, timeout.toSeconds(), unhealthyPaths(updatedLab, name)));
+        }
+        return lab.reload();
+    }
+
+    /**
+     * Describes each connection to or from a node that is not healthy yet. The peers learn of the
+     * node before it starts, so their statuses already list all expected tunnels.
+     */
+    private static List<String> unhealthyPaths(Lab lab, String name) {
+        var unhealthyPaths = new ArrayList<String>();
+        lab.statuses()
+                .forEach((node, status) -> {
+                    var tunnel = status == null ? null : status.tunnel(name);
+                    if (tunnel != null && !tunnel.health().equals("healthy")) {
+                        unhealthyPaths.add("from %s: %s".formatted(node, tunnel.health()));
+                    } else if (node.equals(name) && (status == null || !status.isHealthy())) {
+                        unhealthyPaths.add(
+                                "from the new node: "
+                                        + (status == null ? "no response" : status.health()));
+                    }
+                });
+        return unhealthyPaths;
+    }
+
+    /**
+     * Permanently removes a host from the lab, revokes its keys and deletes it from the manifests.
+     */
+    void remove(String name) throws IOException, InterruptedException {
+        var node = lab.host(name);
+        if (name.equals(lab.fabric().authority())) {
+            throw new LabException(
+                    "cannot remove "
+                            + name
+                            + " because it runs the authority; to remove the whole lab, run 'selvedge"
+                            + " lab down'");
+        }
+        if (lab.topology().nodesOf(node.site()).size() == 1) {
+            throw new LabException(
+                    ("cannot remove %s because it is the only node at its site; to"
+                                    + " stop its JVM instead, run 'selvedge lab kill %s'")
+                            .formatted(name, name));
+        }
+        for (var cut : lab.cuts()) {
+            if (cut.a().equals(name) || name.equals(cut.b())) {
+                lab.heal(cut);
+            }
+        }
+        lab.powerOff(node);
+        var authority = lab.fabric().authority();
+        new NodeEnrollment(
+                        new AuthorityDirectory(paths.authority(authority)),
+                        paths.intent(),
+                        new RunningAuthority(paths.data(authority), REVOKE_TIMEOUT))
+                .revoke(name);
+        change(EdgeManifestEditor.of(location).removeNode(name));
+        write(lab.topology().without(name));
+        lab.fabric().without(name).write(paths.fabric());
+        Lab.delete(paths.node(name));
+    }
+
+    /**
+     * Applies a manifest change without waiting for the nodes, because the affected host does not
+     * exist yet or has already been removed.
+     */
+    private void change(ManifestChange change) throws IOException, InterruptedException {
+        new Rollout(
+                        RolloutObserver.on(location.socket()),
+                        Duration.ZERO,
+                        new PrintWriter(Writer.nullWriter()))
+                .apply(ProposedChange.of(location, change));
+    }
+
+    private void write(LabTopology topology) throws IOException {
+        AtomicFile.write(paths.labDocument(), LabDocument.text(paths.lab(), topology));
+    }
+}

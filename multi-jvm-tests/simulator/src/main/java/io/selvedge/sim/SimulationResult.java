@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim;
+
+import io.selvedge.sim.scenario.Scenario;
+import java.util.List;
+
+/** The result of simulating one scenario: either it passed, or an invariant was violated. */
+public sealed interface SimulationResult {
+    Scenario scenario();
+
+    /**
+     * A simulation run in which no invariant was violated.
+     *
+     * @param events the number of simulated events
+     * @param dnsAnswers the number of DNS answers that were checked; all were correct
+     * @param convergedMillis the time from the end of the faults until the records had converged
+     * @param reachableMillis the further time until the plans were symmetric and pods reached each
+     *     other
+     */
+    record Passed(
+            Scenario scenario,
+            long events,
+            long dnsAnswers,
+            long convergedMillis,
+            long reachableMillis)
+            implements SimulationResult {}
+
+    /**
+     * A simulation run that stopped at an invariant violation.
+     *
+     * @param at the virtual time of the violation, in milliseconds
+     * @param trace the last events before the violation; empty unless tracing was enabled
+     */
+    record Failed(
+            Scenario scenario, String invariant, String explanation, long at, List<String> trace)
+            implements SimulationResult {
+        public Failed {
+            trace = List.copyOf(trace);
+        }
+    }
+}

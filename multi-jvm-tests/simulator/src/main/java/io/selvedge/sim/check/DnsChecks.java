@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.check;
+
+import io.selvedge.dns.message.DnsType;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.message.Question;
+import io.selvedge.dns.message.Rcode;
+import io.selvedge.dns.zone.LocalZones;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.LocalPods;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.node.core.NodeEffect;
+import io.selvedge.paths.Health;
+import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.sim.world.SimNode;
+import io.selvedge.sim.world.SimWorkloads;
+import io.selvedge.sim.world.SimWorld;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the DNS answers of simulated nodes: against each node's own state after every change, and
+ * against the pods that actually run after faults have stopped. Each service is queried both as it
+ * is defined and as if it were headless.
+ */
+public final class DnsChecks {
+    private static final ZoneSettings SETTINGS =
+            new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
+
+    private final SimWorld world;
+    private final ServiceChecks services;
+    private final Map<SimNode, ServiceFacts> last = new HashMap<>();
+    private long answers;
+
+    DnsChecks(SimWorld world) {
+        this.world = world;
+        this.services = new ServiceChecks(world);
+    }
+
+    /** Returns the number of DNS answers that have been checked so far. */
+    public long answers() {
+        return answers;
+    }
+
+    void check(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {
+        var before = last.put(node, facts);
+        if ((before != null && before.isSameAs(facts))
+                || update.view().grant(node.subject()) == null) {
+            return;
+        }
+        for (int service : world.workloads().services()) {
+            var known = update.services().get(SimWorkloads.name(service));
+            var clusterIps = known == null ? List.<IpAddress>of() : known.spec().clusterIps();
+            SafetyInvariants.check(
+                    resolve(facts, service, "cluster.local").equals(clusterIps),
+                    "a service name resolves to its ClusterIP",
+                    () -> "node %d, service %d".formatted(node.number(), service));
+            if (known != null) {
+                checkPods(
+                        node,
+                        update,
+                        service,
+                        known.spec(),
+                        resolve(headless(facts, service), service, "global"));
+            }
+        }
+    }
+
+    private void checkPods(
+            SimNode node,
+            NodeEffect.UpdateServices update,
+            int service,
+            ServiceSpec spec,
+            List<IpAddress> addresses) {
+        var alive =
+                spec.pods().stream()
+                        .filter(pod -> services.isAlive(pod, service, node, update))
+                        .map(ServiceSpec.Pod::address)
+                        .toList();
+        Supplier<String> explanation =
+                () ->
+                        ("node %d answered %s for service %d, while its known live"
+                                        + " endpoints are %s")
+                                .formatted(node.number(), addresses, service, alive);
+        SafetyInvariants.check(
+                addresses.containsAll(alive),
+                "DNS answers include every live endpoint",
+                explanation);
+        for (int index = 0; index < addresses.size(); index++) {
+            var owner = services.hostOf(addresses.get(index)).subject();
+            SafetyInvariants.check(
+                    ServiceChecks.claims(update, owner, service, addresses.get(index))
+                            .noneMatch(LocalPods.Claim.GONE::equals),
+                    "DNS answers exclude pods known to be gone",
+                    explanation);
+            SafetyInvariants.check(
+                    ServiceChecks.health(update, owner) != Health.DOWN
+                            || addresses.subList(0, index).containsAll(alive),
+                    "DNS answers list endpoints known to be down last",
+                    explanation);
+        }
+    }
+
+    /**
+     * Checks that the DNS answers of each node list exactly the running pods. Returns the problem,
+     * or null if there is none.
+     */
+    public @Nullable String checkAnswers() {
+        var desiredNodes = world.declaredNodes();
+        for (int service : world.workloads().services()) {
+            var running =
+                    desiredNodes.stream()
+                            .map(node -> world.workloads().address(node.number(), service))
+                            .filter(Objects::nonNull)
+                            .sorted()
+                            .toList();
+            for (var node : desiredNodes) {
+                var facts = last.get(node);
+                var addresses =
+                        facts == null
+                                ? null
+                                : resolve(headless(facts, service), service, "cluster.local")
+                                        .stream()
+                                        .sorted()
+                                        .toList();
+                if (!running.equals(addresses)) {
+                    return "node %d answered %s for service %d, expected %s"
+                            .formatted(node.number(), addresses, service, running);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static ServiceFacts headless(ServiceFacts facts, int service) {
+        var known = facts.services().get(SimWorkloads.name(service));
+        return known == null
+                ? facts
+                : new ServiceFacts(
+                        facts.services().toBuilder()
+                                .put(
+                                        known.spec().id(),
+                                        known.spec().withFrontend(List.of(), known.spec().ports()),
+                                        known.version())
+                                .build(),
+                        facts.view(),
+                        facts.plan(),
+                        facts.links());
+    }
+
+    private List<IpAddress> resolve(ServiceFacts facts, int service, String zone) {
+        var name =
+                DomainName.parse(
+                        SimWorkloads.name(service).replaceFirst("(.*)/(.*)", "$2.$1.svc." + zone));
+        var answer = new LocalZones(SETTINGS, facts).answer(new Question(name, DnsType.A));
+        answers++;
+        SafetyInvariants.check(
+                answer != null && answer.sections().rcode() != Rcode.SERVFAIL,
+                "DNS queries for cluster names never fail",
+                name::toString);
+        return Objects.requireNonNull(answer).sections().answers().stream()
+                .map(record -> new IpAddress(record.rdata()))
+                .toList();
+    }
+}

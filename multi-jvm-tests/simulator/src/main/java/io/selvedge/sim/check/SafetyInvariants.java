@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.check;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Slot;
+import io.selvedge.model.Version;
+import io.selvedge.node.core.NodeEffect;
+import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.Planned;
+import io.selvedge.plan.Reason;
+import io.selvedge.plan.service.ServiceFacts;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.sim.ike.SimIkeSa;
+import io.selvedge.sim.world.InvariantObserver;
+import io.selvedge.sim.world.InvariantViolation;
+import io.selvedge.sim.world.SimNode;
+import io.selvedge.sim.world.SimWorld;
+import io.selvedge.wire.GossipMessage;
+import io.selvedge.wire.MalformedRecord;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Checks the simulator's safety invariants after every event, on the nodes that the event affected.
+ * Throws {@link InvariantViolation} when an invariant is violated.
+ */
+public final class SafetyInvariants implements InvariantObserver {
+    private final SimWorld world;
+    private final PolicyOracle oracle;
+    private final DnsChecks dnsChecks;
+    private final PacketInvariants packetChecks;
+    private final ConnectivityInvariant connectivity;
+    private final AddressInvariants addresses = new AddressInvariants();
+    private final List<TrackedNode> nodes = new ArrayList<>();
+    private final Map<RecordKey, SimNode> byKey = new HashMap<>();
+
+    /** The state that the invariant checks track for one simulated node. */
+    private static final class TrackedNode {
+        /** The highest version of each record slot that the node has ever stored on disk. */
+        private final Map<Slot, Version> versions = new HashMap<>();
+
+        private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
+
+        /**
+         * The pod CIDR pairs that the node may currently forward. A pair that is no longer
+         * authorized is removed only after the node has applied its latest plan.
+         */
+        private final Set<Pair> allowed = new HashSet<>();
+
+        private long changes;
+    }
+
+    public SafetyInvariants(SimWorld world) {
+        this.world = world;
+        this.oracle = new PolicyOracle(world.authority());
+        this.dnsChecks = new DnsChecks(world);
+        this.packetChecks = new PacketInvariants(world);
+        this.connectivity = new ConnectivityInvariant(world, packetChecks);
+        for (var node : world.nodes()) {
+            nodes.add(new TrackedNode());
+            byKey.put(node.signer().key(), node);
+        }
+    }
+
+    @Override
+    public void onStoreOpened(SimNode node) {
+        var versions = new HashMap<Slot, Version>();
+        node.records().records().forEach(record -> versions.put(record.slot(), record.version()));
+        trackingOf(node)
+                .versions
+                .forEach((slot, version) -> {
+                    var now = versions.get(slot);
+                    check(
+                            now != null && now.compareTo(version) >= 0,
+                            "record versions never decrease",
+                            () ->
+                                    ("node %d had stored %s at version %s, but has"
+                                                    + " version %s after its restart")
+                                            .formatted(node.number(), slot, version, now));
+                });
+        trackingOf(node).versions.putAll(versions);
+    }
+
+    @Override
+    public void onDiskLost(SimNode node) {
+        trackingOf(node).versions.clear();
+    }
+
+    @Override
+    public void onAuthorityUpdated() {
+        addresses.check(world.simAuthority().history());
+    }
+
+    @Override
+    public void onStored(SimNode node, List<SignedRecord> records) {
+        var versions = trackingOf(node).versions;
+        for (var record : records) {
+            var before = versions.put(record.slot(), record.version());
+            check(
+                    before == null || record.version().compareTo(before) >= 0,
+                    "record versions never decrease",
+                    () ->
+                            ("node %d had stored version %s, but accepted the older" + " record %s")
+                                    .formatted(node.number(), before, record));
+            check(
+                    world.signatures().isKnown(record),
+                    "no plan from forged records",
+                    () -> "node %d accepted a forged record: %s".formatted(node.number(), record));
+        }
+        var conflict = world.signatures().equivocation();
+        check(conflict == null, "no version is signed twice", () -> String.valueOf(conflict));
+    }
+
+    /**
+     * Stops tracking records before the node deletes them, because the deletion may take effect
+     * even if the disk reports a failure.
+     */
+    @Override
+    public void beforeDelete(SimNode node, List<SignedRecord> records) {
+        records.forEach(record -> trackingOf(node).versions.remove(record.slot()));
+    }
+
+    /**
+     * Checks that a node sends only records that it has stored. Otherwise the node could contradict
+     * itself after a crash.
+     */
+    @Override
+    public void beforeSend(SimNode node, Bytes datagram) {
+        var versions = trackingOf(node).versions;
+        for (var record : pushedRecords(datagram)) {
+            var storedVersion = versions.get(record.slot());
+            check(
+                    storedVersion != null && storedVersion.compareTo(record.version()) >= 0,
+                    "records are stored before they are sent",
+                    () -> "node %d sent %s before storing it".formatted(node.number(), record));
+        }
+    }
+
+    private static List<SignedRecord> pushedRecords(Bytes datagram) {
+        try {
+            if (!(SignedDatagram.parse(datagram).message((_, _, _) -> true)
+                    instanceof GossipMessage.Push(var bodies))) {
+                return List.of();
+            }
+            var records = new ArrayList<SignedRecord>();
+            for (var body : bodies) {
+                records.add(SignedRecord.parse(body));
+            }
+            return records;
+        } catch (MalformedRecord unreadable) {
+            throw new InvariantViolation(
+                    "no malformed message is sent", String.valueOf(unreadable.getMessage()));
+        }
+    }
+
+    @Override
+    public void onViewUpdated(SimNode node, View view) {
+        var tracked = trackingOf(node);
+        tracked.policy = oracle.read(node.subject(), node.records());
+        tracked.allowed.addAll(tracked.policy.pairs());
+        AddressInvariants.check(node.number(), view);
+    }
+
+    @Override
+    public void onPlanned(SimNode node, Plan plan) {
+        var policy = trackingOf(node).policy;
+        for (var peer : plan.peers().keySet()) {
+            var grant = policy.grants().get(peer);
+            check(
+                    grant != null,
+                    "no revoked key is used",
+                    () ->
+                            ("the plan of node %d contains peer %s, which is revoked"
+                                            + " or has no grant")
+                                    .formatted(node.number(), peer));
+        }
+        plan.ip().values().forEach(each -> checkReason(node, each));
+        plan.filter().values().forEach(each -> checkReason(node, each));
+        plan.cni().values().forEach(each -> checkReason(node, each));
+        plan.relay().values().forEach(each -> checkReason(node, each));
+        plan.direct().values().forEach(each -> checkReason(node, each));
+        plan.peers().values().forEach(each -> checkReason(node, each.reason(), each.name()));
+    }
+
+    private void checkReason(SimNode node, Planned<?> planned) {
+        checkReason(node, planned.reason(), planned.resource());
+    }
+
+    /**
+     * Checks that every record from which a plan entry is derived was signed by an authorized
+     * writer.
+     */
+    private void checkReason(SimNode node, Reason reason, Object resource) {
+        for (var record : reason.records()) {
+            boolean authorized =
+                    world.signatures().writersOf(record).stream()
+                            .anyMatch(writer -> maySign(writer, record));
+            check(
+                    authorized,
+                    "no plan from untrusted records",
+                    () ->
+                            ("node %d planned %s based on %s, which no authorized"
+                                            + " writer has signed")
+                                    .formatted(node.number(), resource, record));
+        }
+    }
+
+    private boolean maySign(RecordKey writer, String record) {
+        var type = record.substring(0, record.indexOf(' ') + 1);
+        if (type.equals("Endpoint ") || type.equals("Mapping ")) {
+            var node = byKey.get(writer);
+            return node != null && record.startsWith(type + node.subject() + "@");
+        }
+        if (record.startsWith("Observation ")) {
+            var node = byKey.get(writer);
+            return node != null && world.scenario().isConnector(node.number());
+        }
+        return writer.equals(world.authority());
+    }
+
+    @Override
+    public void onPlanApplied(SimNode node, Plan plan) {
+        var tracked = trackingOf(node);
+        if (!node.host().hasFalseSuccess() && isLatest(node, plan)) {
+            tracked.allowed.retainAll(tracked.policy.pairs());
+        }
+        tracked.changes = -1;
+    }
+
+    private static boolean isLatest(SimNode node, Plan plan) {
+        var process = node.process();
+        return process != null && plan.equals(process.latestPlan());
+    }
+
+    /**
+     * Checks that no IKE SA with a revoked peer remains after the node has reconciled the paths of
+     * its latest plan.
+     */
+    @Override
+    public void onPathsReconciled(SimNode node, Plan pathPlan) {
+        var process = node.process();
+        if (process == null || node.host().hasFalseSuccess()) {
+            return;
+        }
+        var plan = process.latestPlan();
+        if (!pathPlan.equals(plan)
+                || !pathPlan.equals(process.appliedPlan())
+                || node.replica() == null) {
+            return;
+        }
+        var revoked = trackingOf(node).policy.revoked();
+        if (revoked.isEmpty()) {
+            return;
+        }
+        var keys = new HashSet<String>();
+        for (var other : world.nodes()) {
+            if (revoked.contains(other.signer().key())) {
+                keys.add("n" + other.number());
+            }
+        }
+        for (var daemon : node.host().daemons()) {
+            daemon.sas().forEach(sa -> checkNotRevoked(node, sa, keys));
+        }
+    }
+
+    private static void checkNotRevoked(SimNode node, SimIkeSa sa, Set<String> revokedIds) {
+        boolean own = revokedIds.contains("n" + node.number());
+        check(
+                own || !sa.isUsable() || !revokedIds.contains(sa.connection().remoteId()),
+                "no revoked key is used",
+                () ->
+                        "node %d still has an IKE SA with the revoked peer %s"
+                                .formatted(node.number(), sa.connection().remoteId()));
+    }
+
+    @Override
+    public void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {
+        new ServiceChecks(world).check(node, update);
+    }
+
+    @Override
+    public void onDnsUpdated(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {
+        dnsChecks.check(node, update, facts);
+    }
+
+    public DnsChecks dnsChecks() {
+        return dnsChecks;
+    }
+
+    /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
+    @Override
+    public void onReceived(SimNode at, int from, List<FabricEffect> effects) {
+        if (from < 0
+                || !trackingOf(at)
+                        .policy
+                        .revoked()
+                        .contains(world.nodes().get(from).signer().key())) {
+            return;
+        }
+        boolean processed =
+                effects.stream()
+                        .anyMatch(effect ->
+                                effect instanceof FabricEffect.Store
+                                        || effect instanceof FabricEffect.Send);
+        check(
+                !processed,
+                "no revoked key is used",
+                () ->
+                        ("node %d processed a datagram from node %d, which it knows"
+                                        + " to be revoked")
+                                .formatted(at.number(), from));
+    }
+
+    @Override
+    public void afterEvent() {
+        boolean changed = false;
+        for (var node : world.nodes()) {
+            var tracked = trackingOf(node);
+            long changes = node.host().changes();
+            if (changes != tracked.changes) {
+                tracked.changes = changes;
+                changed = true;
+                packetChecks.check(node, this::allows);
+            }
+        }
+        if (changed && connectivity.applies()) {
+            connectivity.check();
+        }
+    }
+
+    /**
+     * Returns whether a node may forward packets between a pair of pod CIDRs. A node is exempt
+     * while its filter driver has falsely reported success, because the node cannot know which
+     * rules are installed.
+     */
+    private boolean allows(int node, Pair pair) {
+        return nodes.get(node).allowed.contains(pair)
+                || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
+    }
+
+    private TrackedNode trackingOf(SimNode node) {
+        return nodes.get(node.number());
+    }
+
+    static void check(boolean condition, String invariant, Supplier<String> explanation) {
+        if (!condition) {
+            throw new InvariantViolation(invariant, explanation.get());
+        }
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.host;
+
+import io.selvedge.driver.Driver;
+import io.selvedge.plan.Diff;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Resource;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed
+ * resources survive a crash of the node agent. As in the real kernel, a path route replaces an
+ * existing route to the same prefix.
+ */
+public final class SimKernelDriver<R extends Resource> implements Driver<R> {
+    private final String name;
+    private final InjectedFaults faults;
+    private final TreeMap<String, R> installed = new TreeMap<>();
+    private long changes;
+
+    public SimKernelDriver(String name, InjectedFaults faults) {
+        this.name = name;
+        this.faults = faults;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    public InjectedFaults faults() {
+        return faults;
+    }
+
+    /** Returns the installed resources, sorted by key. */
+    public Collection<R> installed() {
+        return installed.values();
+    }
+
+    /** Returns a counter that increases whenever a resource is added or removed. */
+    public long changes() {
+        return changes;
+    }
+
+    /** Removes all installed resources, as happens when the host is powered off. */
+    public void clear() {
+        installed.clear();
+        changes++;
+    }
+
+    @Override
+    public SortedSet<String> observe() throws IOException {
+        faults.beforeObserve();
+        return new TreeSet<>(installed.keySet());
+    }
+
+    @Override
+    public void apply(Diff<R> diff) throws IOException {
+        int remaining = faults.startChange(diff.size());
+        for (var planned : diff.add()) {
+            if (remaining-- <= 0) {
+                break;
+            }
+            faults.step();
+            add(planned.resource());
+        }
+        for (var key : diff.remove()) {
+            if (remaining-- <= 0) {
+                break;
+            }
+            faults.step();
+            changes++;
+            installed.remove(key);
+        }
+        faults.finishChange(diff.size(), () -> isApplied(diff));
+    }
+
+    private boolean isApplied(Diff<R> diff) {
+        return diff.add().stream()
+                        .allMatch(planned -> installed.containsKey(planned.resource().key()))
+                && diff.remove().stream().noneMatch(installed::containsKey);
+    }
+
+    private void add(R resource) {
+        changes++;
+        if (resource instanceof IpResource.PathRoute route) {
+            installed
+                    .values()
+                    .removeIf(existing ->
+                            existing instanceof IpResource.PathRoute(var to, _, _, _)
+                                    && to.equals(route.to()));
+        }
+        installed.put(resource.key(), resource);
+    }
+}

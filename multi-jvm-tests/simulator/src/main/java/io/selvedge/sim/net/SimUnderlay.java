@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.net;
+
+import io.selvedge.model.IpAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The simulated physical network below the fabric. It consists of sites with LANs, optional NAT
+ * gateways, and links between nodes. Links can drop, delay, duplicate, reorder and rate-limit
+ * datagrams, and can be cut. Payloads are opaque.
+ */
+public final class SimUnderlay {
+    private final VirtualTimeScheduler timeline;
+    private final long seed;
+    private final int nodes;
+    private final SimLink[] links;
+    private final Location[] locations;
+    private final Map<IpAddress, Integer> byAddress = new HashMap<>();
+    private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
+    private final Map<IpAddress, Integer> natSites = new HashMap<>();
+    private LinkFaults faults = LinkFaults.NONE;
+    private Receiver receiver = (_, _, _, _, _) -> {};
+
+    /** Receives the datagrams that the simulated network delivers to nodes. */
+    @FunctionalInterface
+    public interface Receiver {
+        void arrive(int node, int port, UdpEndpoint from, Object payload, boolean corrupt);
+    }
+
+    /** The site and current underlay address of a simulated node. */
+    private static final class Location {
+        private final int site;
+        private IpAddress address;
+        private int moves;
+
+        Location(int site, IpAddress address) {
+            this.site = site;
+            this.address = address;
+        }
+    }
+
+    /**
+     * The node and port at which a datagram arrives, and its source endpoint after any NAT
+     * translation.
+     */
+    public record Route(int node, int port, UdpEndpoint seenFrom) {}
+
+    public SimUnderlay(VirtualTimeScheduler timeline, long seed, int nodes) {
+        this.timeline = timeline;
+        this.seed = seed;
+        this.nodes = nodes;
+        this.links = new SimLink[nodes * nodes];
+        this.locations = new Location[nodes];
+    }
+
+    public void receiver(Receiver newReceiver) {
+        receiver = newReceiver;
+    }
+
+    /** Sets the impairments of all links from now on. */
+    public void faults(LinkFaults newFaults) {
+        faults = newFaults;
+    }
+
+    /** Puts a site behind a NAT gateway. Call this method before attaching nodes to the site. */
+    public void nat(int site, long timeoutMillis, boolean strict, boolean symmetric) {
+        var outside = IpAddress.parse("198.51.100." + (site + 1));
+        nats.put(site, new SimNat(outside, timeoutMillis, strict, symmetric));
+        natSites.put(outside, site);
+    }
+
+    /** Attaches a node to the LAN of a site and assigns it an address. */
+    public void attach(int node, int site) {
+        locations[node] = new Location(site, address(node, site, 0));
+        byAddress.put(locations[node].address, node);
+    }
+
+    /** Assigns a node a different address on its LAN. */
+    public void changeAddress(int node) {
+        var location = locations[node];
+        byAddress.remove(location.address);
+        location.address = address(node, location.site, ++location.moves);
+        byAddress.put(location.address, node);
+    }
+
+    private IpAddress address(int node, int site, int moves) {
+        var prefix = nats.containsKey(site) ? "192.168." : "203.0.";
+        return IpAddress.parse(prefix + site + "." + (10 + node + 20 * (moves % 10)));
+    }
+
+    public IpAddress addressOf(int node) {
+        return locations[node].address;
+    }
+
+    public int siteOf(int node) {
+        return locations[node].site;
+    }
+
+    public boolean isBehindNat(int node) {
+        return nats.containsKey(locations[node].site);
+    }
+
+    /**
+     * Cuts the link from one node to another. Cuts are counted, so the link works again only after
+     * it has been restored the same number of times.
+     */
+    public void cut(int from, int to) {
+        link(from, to).cuts++;
+    }
+
+    /** Undoes one cut of the link from one node to another. */
+    public void restore(int from, int to) {
+        var link = link(from, to);
+        link.cuts = Math.max(0, link.cuts - 1);
+    }
+
+    public void restoreAll() {
+        for (var link : links) {
+            if (link != null) {
+                link.cuts = 0;
+            }
+        }
+    }
+
+    public boolean isCut(int from, int to) {
+        return link(from, to).cuts > 0;
+    }
+
+    /** Clears all mappings of a site's NAT gateway, if the site has one. */
+    public void clearNatMappings(int site) {
+        var nat = nats.get(site);
+        if (nat != null) {
+            nat.clearMappings();
+        }
+    }
+
+    /**
+     * Sends a datagram from the node's current underlay address, subject to NAT and link faults.
+     */
+    public void send(int node, int port, UdpEndpoint to, int bytes, Object payload) {
+        var route = route(node, port, to, true);
+        if (route == null) {
+            return;
+        }
+        var link = link(node, route.node());
+        if (link.cuts > 0 || link.loses(faults)) {
+            return;
+        }
+        deliver(link, route, bytes, payload);
+        if (link.duplicates(faults)) {
+            deliver(link, route, bytes, payload);
+        }
+    }
+
+    private void deliver(SimLink link, Route route, int bytes, Object payload) {
+        long delay = link.deliveryMillis(faults, bytes, timeline.now());
+        if (delay < 0) {
+            return;
+        }
+        boolean corrupt = link.corrupts(faults);
+        timeline.after(
+                delay,
+                () ->
+                        receiver.arrive(
+                                route.node(), route.port(), route.seenFrom(), payload, corrupt));
+    }
+
+    /**
+     * Sends a datagram to all other nodes on the sender's LAN. Each copy can be lost independently.
+     */
+    public void multicast(int node, int port, int bytes, Object payload) {
+        for (int other = 0; other < nodes; other++) {
+            if (other != node && locations[other].site == locations[node].site) {
+                send(node, port, new UdpEndpoint(locations[other].address, port), bytes, payload);
+            }
+        }
+    }
+
+    /**
+     * Returns where a datagram would arrive now if no random fault affected it, or null if it has
+     * no route or the link is cut.
+     *
+     * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
+     */
+    public @Nullable Route currentRoute(int node, int port, UdpEndpoint to, boolean sent) {
+        var route = route(node, port, to, sent);
+        return route == null || isCut(node, route.node()) ? null : route;
+    }
+
+    private @Nullable Route route(int node, int port, UdpEndpoint to, boolean refreshNat) {
+        var own = new UdpEndpoint(locations[node].address, port);
+        var target = byAddress.get(to.address());
+        if (target != null && locations[target].site == locations[node].site) {
+            return new Route(target, to.port(), own);
+        }
+        var nat = nats.get(locations[node].site);
+        var seen = nat == null ? own : outside(nat, own, to, refreshNat);
+        if (target != null) {
+            return isBehindNat(target) ? null : new Route(target, to.port(), seen);
+        }
+        var site = natSites.get(to.address());
+        var remoteNat = site == null ? null : nats.get(site);
+        var inside = remoteNat == null ? null : remoteNat.admit(to.port(), seen, timeline.now());
+        var targetNode = inside == null ? null : byAddress.get(inside.address());
+        return inside == null || targetNode == null
+                ? null
+                : new Route(targetNode, inside.port(), seen);
+    }
+
+    private UdpEndpoint outside(SimNat nat, UdpEndpoint own, UdpEndpoint to, boolean refreshNat) {
+        return refreshNat
+                ? nat.translate(own, to, timeline.now())
+                : nat.peek(own, to, timeline.now());
+    }
+
+    private SimLink link(int from, int to) {
+        int index = from * nodes + to;
+        var known = links[index];
+        if (known == null) {
+            known = new SimLink(seed, from, to);
+            links[index] = known;
+        }
+        return known;
+    }
+}

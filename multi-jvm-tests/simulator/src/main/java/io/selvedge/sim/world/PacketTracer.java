@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.sim.world;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.sim.ike.OverlayPacket;
+import io.selvedge.sim.ike.SimIkeDaemon;
+import io.selvedge.sim.ike.SimIkeSa;
+import io.selvedge.sim.world.PacketVerdict.Delivered;
+import io.selvedge.sim.world.PacketVerdict.Dropped;
+import io.selvedge.sim.world.PacketVerdict.Leaked;
+import java.util.List;
+
+/**
+ * Traces a packet through the current state of the simulated hosts and network. The packet passes
+ * the sender's filter, the sender's routes (a healthy path, otherwise the relay, otherwise
+ * unreachable), the SAs at both ends, the filter of any relay, and the receiver's filter.
+ */
+public final class PacketTracer {
+    private static final int MAX_HOPS = 4;
+
+    private final List<SimHost> hosts;
+
+    PacketTracer(List<SimHost> hosts) {
+        this.hosts = hosts;
+    }
+
+    /** The routing decision of a host for a packet that it sends or relays. */
+    sealed interface Egress {}
+
+    record Tunneled(SimIkeDaemon daemon, SimIkeSa sa) implements Egress {}
+
+    record Blocked(String reason) implements Egress {}
+
+    /** The packet leaves the host unencrypted through the default route. */
+    record Unencrypted() implements Egress {}
+
+    /** Returns what would happen to a packet that a node sends now, without changing any state. */
+    public PacketVerdict send(int from, OverlayPacket packet) {
+        return send(from, packet, false);
+    }
+
+    private PacketVerdict send(int from, OverlayPacket packet, boolean updateState) {
+        int at = from;
+        for (int hop = 0; hop < MAX_HOPS; hop++) {
+            var host = hosts.get(at);
+            if (!host.isOn()) {
+                return new Dropped(at, "the host is powered off");
+            }
+            switch (egress(host, packet)) {
+                case Unencrypted() -> {
+                    return new Leaked(at);
+                }
+                case Blocked(var reason) -> {
+                    return new Dropped(at, reason);
+                }
+                case Tunneled(var daemon, var sa) -> {
+                    int next = nextHop(daemon, sa, packet, updateState);
+                    if (next < 0) {
+                        return new Dropped(
+                                at, "the underlay has no route, or the peer lacks the SA");
+                    }
+                    at = next;
+                }
+            }
+            var tables = hosts.get(at).tables();
+            if (tables.isLocal(packet.destination())) {
+                return tables.accepts(packet)
+                        ? new Delivered(hop == 0)
+                        : new Dropped(at, "rejected by the receiver's filter");
+            }
+        }
+        return new Dropped(at, "routing loop");
+    }
+
+    /** Returns whether an ICMP echo request would be answered now, without changing any state. */
+    public boolean wouldAnswer(int from, IpAddress source, IpAddress to, boolean direct) {
+        var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
+        int target = ownerOf(to);
+        return target >= 0
+                && send(from, new OverlayPacket(source, to, kind, 84, null)) instanceof Delivered
+                && send(target, new OverlayPacket(to, source, kind, 84, null)) instanceof Delivered;
+    }
+
+    /**
+     * Sends an ICMP echo request that updates SA counters and NAT mappings, as real tunnel traffic
+     * does.
+     *
+     * @param survives whether both the request and the reply escape random packet loss
+     * @return whether the request is answered
+     */
+    boolean probe(int from, IpAddress source, IpAddress to, boolean direct, boolean survives) {
+        var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
+        var echo = new OverlayPacket(source, to, kind, 84, null);
+        if (!survives) {
+            if (egress(hosts.get(from), echo) instanceof Tunneled(var daemon, var sa)) {
+                daemon.countOut(sa, echo);
+            }
+            return false;
+        }
+        int target = ownerOf(to);
+        return send(from, echo, true) instanceof Delivered
+                && send(target, new OverlayPacket(to, source, kind, 84, null), true)
+                        instanceof Delivered;
+    }
+
+    /**
+     * Returns whether a node would send a packet through an SA that its peer has not installed yet.
+     * Userspace ESP always uses the newest SA, so the node agent cannot prevent this brief loss.
+     */
+    public boolean isHandshakePending(int at, OverlayPacket packet, long now, long oneWayMillis) {
+        return egress(hosts.get(at), packet) instanceof Tunneled(_, var sa)
+                && sa.isReplyInFlight(now, oneWayMillis);
+    }
+
+    private int ownerOf(IpAddress address) {
+        for (int node = 0; node < hosts.size(); node++) {
+            if (hosts.get(node).isOn() && hosts.get(node).tables().addresses().contains(address)) {
+                return node;
+            }
+        }
+        return -1;
+    }
+
+    /**
+     * Returns the node that receives a packet sent through an SA, or a negative value if the packet
+     * is dropped.
+     */
+    private int nextHop(
+            SimIkeDaemon daemon, SimIkeSa sa, OverlayPacket packet, boolean updateState) {
+        if (updateState) {
+            daemon.countOut(sa, packet);
+        }
+        var route = daemon.routeOf(sa, updateState);
+        if (route == null || !hosts.get(route.node()).isOn()) {
+            return -1;
+        }
+        var receiver = hosts.get(route.node()).daemon(route.port());
+        if (receiver == null
+                || !receiver.accepts(daemon.peerSpi(sa), packet.source(), packet.destination())) {
+            return -1;
+        }
+        if (updateState) {
+            receiver.countIn(daemon.peerSpi(sa), packet);
+        }
+        return route.node();
+    }
+
+    Egress egress(SimHost host, OverlayPacket packet) {
+        var tables = host.tables();
+        if (!tables.accepts(packet)) {
+            return new Blocked("rejected by the filter of the sender or relay");
+        }
+        var to = packet.destination();
+        var direct = host.direct();
+        if (packet.kind() == OverlayPacket.Kind.DIRECT_ECHO && tables.probeRules()) {
+            var sa = direct == null ? null : direct.outbound(packet.source(), to);
+            if (sa != null && direct != null) {
+                return new Tunneled(direct, sa);
+            }
+            if (tables.probeStops()) {
+                return new Blocked("no direct tunnel");
+            }
+        }
+        var path = tables.pathRules().contains(to.isV6()) ? tables.path(to) : null;
+        if (path != null) {
+            var daemon =
+                    path.device().equals(SimWorld.DEFAULTS.directDevice()) ? direct : host.relay();
+            var sa = daemon == null ? null : daemon.outbound(packet.source(), to);
+            return sa == null || daemon == null
+                    ? new Blocked("the path route has no tunnel")
+                    : new Tunneled(daemon, sa);
+        }
+        var relay = host.relay().outbound(packet.source(), to);
+        if (relay != null && !SimHost.anyContains(tables.pathOnlyCidrs(), to)) {
+            return new Tunneled(host.relay(), relay);
+        }
+        if (SimHost.anyContains(tables.unreachable(), to)) {
+            return new Blocked("unreachable route");
+        }
+        return tables.filtered() && SimHost.anyContains(tables.protectedCidrs(), to)
+                ? new Blocked("rejected by the filter rule against unencrypted traffic")
+                : new Unencrypted();
+    }
+}

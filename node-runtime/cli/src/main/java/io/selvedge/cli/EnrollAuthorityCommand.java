@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.RootKeyDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge enroll authority}, which creates the authority that admits nodes to a
+ * fabric and revokes them.
+ */
+@Command(
+        name = "authority",
+        description = "Create the authority of a fabric and authorize it with the root key.",
+        footer =
+                "  selvedge enroll authority --fabric beijing --root"
+                        + " /media/usb/root --to authority")
+final class EnrollAuthorityCommand implements Callable<Integer> {
+    private static final Pattern FABRIC_NAME =
+            Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
+
+    @Option(
+            names = "--fabric",
+            required = true,
+            paramLabel = "NAME",
+            description = "Name of the fabric. Must match metadata.name in the Fabric manifest.")
+    private String fabric = "";
+
+    @Option(
+            names = "--root",
+            required = true,
+            paramLabel = "DIR",
+            description = "Root key directory created by 'selvedge enroll root'.")
+    private Path root = Path.of("");
+
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "DIR",
+            description =
+                    "Authority directory to create. The cloud node that reads the manifests"
+                            + " needs it.")
+    private Path directory = Path.of("");
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        if (!FABRIC_NAME.matcher(fabric).matches()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    ("invalid --fabric name '%s': use up to 63 lower-case letters,"
+                                    + " digits and '-'")
+                            .formatted(fabric));
+        }
+        var signer = new RootKeyDirectory(root).signer();
+        AuthorityDirectory.create(directory, signer, fabric, new SecureRandom());
+        CommandSummary.print(
+                spec.commandLine().getOut(),
+                "created authority directory %s for fabric %s, authorized by root key %s"
+                        .formatted(directory, fabric, signer.key()),
+                "anyone with this directory can admit and revoke nodes; keep a copy"
+                        + " in secure storage",
+                "store %s offline; you need it again only to replace an authority".formatted(root),
+                "next: selvedge enroll node --authority %s --manifests DIR --to DIR"
+                        .formatted(directory));
+        return 0;
+    }
+}

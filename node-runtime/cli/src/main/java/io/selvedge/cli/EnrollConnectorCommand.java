@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.kube.client.ApiAccess;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.setup.FirstConnectorSetup;
+import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge enroll connector}, which the connector pod of the Helm chart runs on
+ * its first start.
+ */
+@Command(
+        name = "connector",
+        description = {
+            "Enroll this host as the first connector of its Kubernetes cluster.",
+            "The connector pod runs this automatically. The command waits for the"
+                    + " Secret 'authority', saves it to the local disk and then deletes the"
+                    + " Secret."
+        },
+        footer = "  selvedge enroll connector cloud1")
+final class EnrollConnectorCommand implements Callable<Integer> {
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    @Parameters(paramLabel = "NODE", description = "Name of this host's Kubernetes Node.")
+    private String node = "";
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        var out = spec.commandLine().getOut();
+        try (var cluster = new ClusterClient(new ApiAccess(null))) {
+            var first =
+                    new FirstConnectorSetup(
+                            cluster, node, NodeSettings.DEFAULT_FILE, Path.of("/var/lib/selvedge"));
+            var lastPrinted = "";
+            for (var pending = first.advance(); pending != null; pending = first.advance()) {
+                if (!pending.equals(lastPrinted)) {
+                    CommandSummary.print(out, "waiting for " + pending);
+                    lastPrinted = pending;
+                }
+                Thread.sleep(POLL_INTERVAL);
+            }
+        }
+        CommandSummary.print(
+                out,
+                "this host is enrolled as %s; its configuration is in %s"
+                        .formatted(node, NodeSettings.DEFAULT_FILE));
+        return ExitCode.DONE.code();
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.cli.support.CommandSummary;
+import io.selvedge.enrollment.RootKeyDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge enroll root}, which creates the offline root key that authorizes a
+ * fabric's authorities.
+ */
+@Command(
+        name = "root",
+        description = "Create the root key of a new fabric. Keep it offline, never on a node.",
+        footer = "  selvedge enroll root --to /media/usb/root")
+final class EnrollRootCommand implements Callable<Integer> {
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "DIR",
+            description = "Directory to create, preferably on removable storage.")
+    private Path directory = Path.of("");
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException {
+        var root = RootKeyDirectory.create(directory, new SecureRandom());
+        CommandSummary.print(
+                spec.commandLine().getOut(),
+                "created the root key of a new fabric in %s, with public key %s"
+                        .formatted(directory, root.signer().key()),
+                "keep a second copy; without the root key you cannot replace a lost" + " authority",
+                ("anyone with %s controls the fabric; store it offline after you"
+                                + " create the authority")
+                        .formatted(root.key()),
+                "next: selvedge enroll authority --fabric NAME --root %s --to DIR"
+                        .formatted(directory));
+        return 0;
+    }
+}

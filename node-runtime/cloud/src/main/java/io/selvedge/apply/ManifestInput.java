@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.directory.DirectorySnapshot;
+import io.selvedge.intent.directory.ManifestChange;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the manifests that are passed to a command: a file, a directory, or {@code -} for standard
+ * input.
+ */
+final class ManifestInput {
+    static final DirectorySnapshot.Whole EMPTY =
+            new DirectorySnapshot.Whole(new TreeMap<>(), new TreeSet<>());
+
+    private static final String STDIN_FILE = "stdin.yaml";
+    private static final Pattern STDIN_FILE_PATTERN = Pattern.compile("stdin(-\\d+)?\\.yaml");
+
+    private ManifestInput() {}
+
+    /** Reads the manifests as a change that adds them to the given directory. */
+    static ManifestChange of(Path path, DirectorySnapshot directory) throws IOException {
+        return isPiped(path)
+                ? piped(
+                        System.in,
+                        directory instanceof DirectorySnapshot.Whole whole ? whole : EMPTY)
+                : ManifestChange.adding(path);
+    }
+
+    /** Reads the manifests as a standalone directory snapshot. */
+    static DirectorySnapshot.Whole standalone(Path path) throws IOException {
+        return (DirectorySnapshot.Whole) of(path, EMPTY).preview(EMPTY);
+    }
+
+    static String name(Path path) {
+        return isPiped(path) ? "standard input" : path.toString();
+    }
+
+    private static boolean isPiped(Path path) {
+        return path.toString().equals("-");
+    }
+
+    /**
+     * Reads manifests from a stream and chooses a file name for them. They replace a file from an
+     * earlier piped input only if they contain all objects of that file.
+     */
+    static ManifestChange piped(InputStream in, DirectorySnapshot.Whole directory)
+            throws IOException {
+        var bytes = ManifestChange.content(in);
+        var text =
+                ManifestText.of(
+                        (DirectorySnapshot.Whole)
+                                ManifestChange.put(STDIN_FILE, bytes).preview(EMPTY),
+                        STDIN_FILE);
+        if (text.text().isBlank()) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "standard input is empty or not valid UTF-8; check the output"
+                            + " of the command that is piped in");
+        }
+        var keys = text.keys();
+        for (var file : directory.files().keySet()) {
+            if (STDIN_FILE_PATTERN.matcher(file).matches()
+                    && ManifestText.of(directory, file).containsOnly(keys)) {
+                return ManifestChange.put(file, bytes);
+            }
+        }
+        var name = STDIN_FILE;
+        for (int i = 2;
+                directory.files().containsKey(name) || directory.tooLong().contains(name);
+                i++) {
+            name = "stdin-" + i + ".yaml";
+        }
+        return ManifestChange.put(name, bytes);
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.directory.ManifestChange;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * The result of validating manifests.
+ *
+ * @param errors the errors, sorted by file and line
+ * @param successMessage the message to show if there are no errors
+ * @param notes warnings about content that is valid but may be unintended
+ */
+public record ValidationResult(List<String> errors, String successMessage, List<String> notes) {
+    /**
+     * A placeholder address for all host names, because only the authority's host resolves them.
+     */
+    private static final IpAddress PLACEHOLDER_ADDRESS = IpAddress.parse("203.0.113.1");
+
+    public ValidationResult {
+        errors = List.copyOf(errors);
+        notes = List.copyOf(notes);
+    }
+
+    /**
+     * Validates manifests on their own, without an authority. Consistency between objects is
+     * checked only if the manifests include a Fabric.
+     */
+    public static ValidationResult standalone(Path path) throws IOException {
+
+        var files = ManifestInput.standalone(path);
+        if (!(new ManifestDirectory(path).declared(files)
+                instanceof DeclaredObjects.Snapshot whole)) {
+            throw new IllegalStateException(
+                    "manifests that were already read cannot be unreadable");
+        }
+        var nodes =
+                whole.declarations().stream()
+                        .filter(OfNode.class::isInstance)
+                        .map(node -> ((OfNode) node).node())
+                        .toList();
+        var notes = UnlabelledNodes.warnings(List.of(), nodes);
+        boolean fabric = whole.declarations().stream().anyMatch(OfFabric.class::isInstance);
+        if (!fabric) {
+            return new ValidationResult(
+                    format(whole.rejections().stream().map(each -> each.error()).toList()),
+                    "%s is valid on its own; use --config to check it against the other manifests"
+                            .formatted(ManifestInput.name(path)),
+                    notes);
+        }
+        var name = String.valueOf(path.getFileName());
+        var result =
+                EffectiveIntent.assembleWithoutFallback(
+                        name, whole, _ -> List.of(PLACEHOLDER_ADDRESS));
+        return new ValidationResult(
+                format(result.errors()),
+                ManifestInput.name(path) + " is a valid fabric configuration",
+                notes);
+    }
+
+    /** Validates a proposed change in the same way as the authority would. */
+    public static ValidationResult of(ProposedChange proposal) {
+        return new ValidationResult(
+                format(proposal.errors()),
+                "the change is valid; the authority would accept it",
+                proposal.notes());
+    }
+
+    /** Validates the manifests that the authority currently reads. */
+    public static ValidationResult of(ManifestLocation location) {
+        var proposal = ProposedChange.of(location, ManifestChange.NONE);
+        return new ValidationResult(
+                format(proposal.current().errors()),
+                "all manifests in %s are valid".formatted(location.directories().intent()),
+                List.of());
+    }
+
+    private static List<String> format(Collection<ManifestError> errors) {
+        return errors.stream().sorted().map(ManifestError::toString).toList();
+    }
+}

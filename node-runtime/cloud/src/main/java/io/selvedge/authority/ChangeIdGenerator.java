@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.model.Digests;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assigns IDs to changes of the desired state. A manifest change is identified by the hash of the
+ * manifests, as in {@code selvedge apply}. A change of node keys only, such as a join or a
+ * revocation, gets an ID derived from the previous ID. Not thread-safe.
+ */
+final class ChangeIdGenerator {
+    private @Nullable String manifestHash;
+    private Map<String, ?> keys = Map.of();
+    private @Nullable String lastId;
+
+    @Nullable String idFor(@Nullable String manifestHash, Map<String, ?> keys) {
+        if (lastId == null || !Objects.equals(manifestHash, this.manifestHash)) {
+            lastId = manifestHash;
+        } else if (!keys.equals(this.keys)) {
+            var digest =
+                    Digests.sha256()
+                            .digest((lastId + keys.keySet()).getBytes(StandardCharsets.UTF_8));
+            lastId = HexFormat.of().formatHex(digest, 0, 8);
+        }
+        this.manifestHash = manifestHash;
+        this.keys = keys;
+        return lastId;
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.behavior.EntityClient;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.model.Subject;
+import io.selvedge.node.report.ReportSink;
+import io.selvedge.report.Receipt;
+import io.selvedge.wire.ReportMessage;
+import java.time.InstantSource;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which
+ * stores them in the journal.
+ *
+ * <p>The gateway has already authenticated the reports with the key in the node's trusted grant,
+ * which a site authority may have issued. The entity accepts each sequence number once, regardless
+ * of the key.
+ */
+public record EntityReportSink(EntityClient entities, InstantSource clock) implements ReportSink {
+    @Override
+    public CompletionStage<Receipt> submit(Subject node, ReportMessage.FromNode message) {
+        var command =
+                switch (message) {
+                    case ReportMessage.Hello hello -> new NodeCommand.Open(hello, clock.instant());
+                    case ReportMessage.Batch batch -> new NodeCommand.Take(batch, clock.instant());
+                };
+        return entities.send(new CommandEnvelope(node.toString(), command))
+                .thenApply(outcome ->
+                        Objects.requireNonNull(
+                                outcome.receipt(), "the Node entity returned no receipt"));
+    }
+}

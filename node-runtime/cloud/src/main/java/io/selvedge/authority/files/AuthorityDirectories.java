@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.files;
+
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.ApiAccess;
+import java.nio.file.Path;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directories that an authority uses.
+ *
+ * @param intent the directory of manifests, which the authority only reads
+ * @param registrations the directory of registered node keys, which the authority only reads
+ * @param state the authority's own directory, with its journal, its keys and the last valid
+ *     manifests
+ * @param cluster the Kubernetes cluster that supplies the desired state instead of manifest files,
+ *     or null
+ */
+public record AuthorityDirectories(
+        Path intent, Path registrations, Path state, @Nullable ClusterSource cluster) {
+    /**
+     * A Kubernetes cluster that supplies the desired state.
+     *
+     * @param kinds the kinds of object to watch
+     * @param removalLimit the fraction of objects, from 0 to 1, that may be deleted at once without
+     *     confirmation by an operator
+     */
+    public record ClusterSource(ApiAccess access, Set<IntentKind> kinds, double removalLimit) {}
+
+    public AuthorityDirectories(Path intent, Path registrations, Path state) {
+        this(intent, registrations, state, null);
+    }
+
+    public static final String KEY_FILE = "authority.key";
+
+    /** The file name of the private key of the CA that signs node certificates. */
+    public static final String CA_KEY = "ca.key";
+
+    public static final String CA_CERTIFICATE = "ca.crt";
+
+    /**
+     * The file name of the root-signed trust bundle that authorizes the authority's key. Nodes
+     * receive the bundle when they enroll.
+     */
+    public static final String TRUST_FILE = "trust";
+
+    /**
+     * Returns the file with the last valid manifests, which stay in effect while newer ones are
+     * rejected.
+     */
+    public Path lastGood() {
+        return state.resolve("last-good-manifests");
+    }
+
+    /** Returns the file that lists the nodes that have not yet confirmed a change. */
+    public Path pendingNodes() {
+        return state.resolve("awaited");
+    }
+
+    /**
+     * Returns the file with the Kubernetes resource version at which all objects were last
+     * accepted.
+     */
+    public Path clusterVersion() {
+        return state.resolve("kubernetes-version");
+    }
+
+    public Path key() {
+        return state.resolve(KEY_FILE);
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import io.selvedge.enrollment.CertificateRenewer;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.NodeAuthority;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Periodically runs a {@link CertificateRenewer} to renew node certificates, and reports its
+ * failures as faults. Runs until interrupted.
+ */
+record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host host)
+        implements Runnable {
+    private static final String FAULT_KEY = "renewal";
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    /**
+     * Only nodes that responded within this time are contacted, because connecting to an
+     * unreachable node takes long to fail.
+     */
+    private static final Duration MAX_LAST_SEEN_AGE = Duration.ofSeconds(30);
+
+    @Override
+    public void run() {
+        try {
+            while (true) {
+                Thread.sleep(INTERVAL);
+                round();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void round() {
+        var now = Instant.now();
+        var seen = host.lastSeen().get();
+        // Only a connector has tunnels to all nodes, so other cloud nodes assume that an unseen
+        // node is reachable.
+        var defaultLastSeen = host.identity().grant().isConnector() ? Instant.MIN : now;
+        try {
+            var rejections =
+                    renewer.renewDue(
+                            this::grants,
+                            node ->
+                                    seen.getOrDefault(node, defaultLastSeen)
+                                            .isAfter(now.minus(MAX_LAST_SEEN_AGE)),
+                            now);
+            if (rejections.isEmpty()) {
+                host.faults().clear(FAULT_KEY);
+            } else {
+                host.faults()
+                        .raise(
+                                FAULT_KEY,
+                                "failed to renew the certificate of %s: %s"
+                                        .formatted(
+                                                rejections.firstKey(),
+                                                rejections.get(rejections.firstKey())));
+            }
+        } catch (IOException | RuntimeException failed) {
+            host.faults().raise(FAULT_KEY, "failed to renew certificates: " + failed.getMessage());
+        }
+    }
+
+    private List<NodeGrant> grants() {
+        return host.view().get().grants().values().stream().map(View.Trusted::payload).toList();
+    }
+}

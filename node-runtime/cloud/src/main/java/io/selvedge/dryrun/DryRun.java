@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.dryrun;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.Intent;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Role;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.replication.record.Sha256;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Predicts the effect of changing the intent. Applies the current and the proposed intent to an
+ * in-memory authority, and compares the resulting node plans. Changes that the real fabric has not
+ * yet applied for the current intent are therefore not included.
+ */
+public final class DryRun {
+    private DryRun() {}
+
+    /**
+     * Computes the effect of replacing the current intent with the proposed one.
+     *
+     * @param current the current intent, or null if there is none yet
+     * @param hostConfigs supplies the host configuration of a node with the given roles
+     */
+    public static ChangeForecast of(
+            FabricSnapshot snapshot,
+            @Nullable Intent current,
+            Intent proposed,
+            Function<Set<Role>, HostConfig> hostConfigs) {
+        var unenrolled = new TreeSet<>(proposed.nodes().keySet());
+        if (current != null) {
+            unenrolled.addAll(current.nodes().keySet());
+        }
+        unenrolled.removeAll(snapshot.keys().keySet());
+        unenrolled.removeAll(snapshot.grantedNodes());
+        var keys = new TreeMap<>(snapshot.keys());
+        unenrolled.forEach(node -> keys.put(node, placeholderKeys(node)));
+
+        var authority = new DryRunAuthority(snapshot);
+        var before = current == null ? authority.before() : authority.apply(current, keys);
+        var after = authority.apply(proposed, keys);
+        var problems = new TreeSet<>(after.problems());
+        problems.removeAll(before.problems());
+        unenrolled.retainAll(proposed.nodes().keySet());
+        return new PlanChanges(before.view(), after.view(), hostConfigs)
+                .forecast(unenrolled, problems);
+    }
+
+    /**
+     * Returns placeholder keys for a node that is not enrolled. They are unique per node, because
+     * the authority does not grant the same key twice.
+     */
+    private static NodeKeys placeholderKeys(String node) {
+        var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
+        return new NodeKeys(new RecordKey(digest), new IkeKey(digest));
+    }
+}

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.disk.SecretDirectory;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.RecordType;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enrolls and revokes nodes. Enrollment generates a node's keys, registers them, obtains a grant
+ * from the authority and writes the node's enrollment directory. An interrupted operation resumes
+ * when it is repeated.
+ *
+ * @param manifests the directory of manifests that declare the nodes, or the authority directory if
+ *     the nodes come from Kubernetes
+ */
+public record NodeEnrollment(
+        AuthorityDirectory authority, Path manifests, GrantIssuer grantIssuer) {
+    /**
+     * The result of enrolling nodes.
+     *
+     * @param published all records that the authority has published, for these nodes and for others
+     * @param problems messages that describe other problems and how to fix them
+     */
+    public record Enrolled(
+            List<NodeGrant> grants, List<SignedRecord> published, List<String> problems) {
+        public Enrolled {
+            grants = List.copyOf(grants);
+            published = List.copyOf(published);
+            problems = List.copyOf(problems);
+        }
+    }
+
+    /**
+     * Returns whether the creation of a node's enrollment directory was started but not completed.
+     */
+    public static boolean isIncomplete(Path directory) {
+        return new SecretDirectory(directory).isStarted();
+    }
+
+    /**
+     * Reads the intent from the manifests. Fails if the manifests are rejected or belong to another
+     * fabric.
+     */
+    public Intent intent() throws IOException {
+        var intent =
+                switch (new ManifestDirectory(manifests).read()) {
+                    case IntentResult.Loaded(var loaded, _, _) -> loaded;
+                    case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
+                    case IntentResult.Rejected(var errors) ->
+                            throw OfflineAuthority.manifestError(errors);
+                };
+        var fabric = intent.fabric().cluster();
+        if (!fabric.equals(authority.fabric())) {
+            throw new IOException(
+                    ("the Fabric in %s is named %s, but authority %s belongs to"
+                                    + " fabric %s; use the manifests of that fabric, or create an"
+                                    + " authority for %s")
+                            .formatted(
+                                    manifests,
+                                    fabric,
+                                    authority.path(),
+                                    authority.fabric(),
+                                    fabric));
+        }
+        return intent;
+    }
+
+    /**
+     * Returns the intent as a running authority sees it. Invalid objects keep their last valid
+     * version, so they do not prevent other nodes from joining.
+     */
+    public Intent effectiveIntent() throws IOException {
+        var directory = new ManifestDirectory(manifests);
+        var result =
+                manifests.equals(authority.path())
+                        ? authority.effectiveIntent().stored(directory.name())
+                        : authority
+                                .effectiveIntent()
+                                .preview(directory.name(), directory.declared());
+        return switch (result) {
+            case IntentResult.Loaded(var loaded, _, _) -> loaded;
+            case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
+            case IntentResult.Rejected _ when manifests.equals(authority.path()) ->
+                    throw new IOException(
+                            "the authority has not yet accepted a valid set of"
+                                    + " Fabric, Node and Community objects from the cluster;"
+                                    + " run 'selvedge status' to see the errors");
+            case IntentResult.Rejected(var errors) -> throw OfflineAuthority.manifestError(errors);
+        };
+    }
+
+    /**
+     * Enrolls nodes that the manifests declare.
+     *
+     * @param directories the enrollment directory to create for each node, by node name; none of
+     *     them may exist yet
+     */
+    public Enrolled enroll(SortedMap<String, Path> directories) throws IOException {
+        requireDeclared(intent(), directories.keySet());
+        try (var _ = authority.lock()) {
+            var nodes = new ArrayList<PendingEnrollment>();
+            var random = new SecureRandom();
+            for (var each : directories.entrySet()) {
+                nodes.add(
+                        PendingEnrollment.start(each.getKey(), each.getValue(), authority, random));
+            }
+            return finish(nodes);
+        }
+    }
+
+    /**
+     * Fails unless the intent declares all given nodes, because only declared nodes can receive a
+     * grant.
+     */
+    void requireDeclared(Intent intent, Set<String> nodes) throws IOException {
+        var declared = intent.nodes().keySet();
+        var unknown = new TreeSet<>(nodes);
+        unknown.removeAll(declared);
+        if (!unknown.isEmpty()) {
+            throw new IOException(
+                    ("%s does not declare node %s (declared nodes: %s); correct the"
+                                    + " name, or add the node to the manifests")
+                            .formatted(
+                                    manifests,
+                                    String.join(", ", unknown),
+                                    String.join(", ", declared)));
+        }
+    }
+
+    private Enrolled finish(List<PendingEnrollment> nodes) throws IOException {
+        var names = new TreeMap<RecordKey, String>();
+        nodes.forEach(node -> names.put(node.recordKey(), node.name()));
+        var enrolled = awaitGrants(names);
+        for (int i = 0; i < nodes.size(); i++) {
+            nodes.get(i).finish(enrolled.grants().get(i), enrolled.published(), authority);
+        }
+        return enrolled;
+    }
+
+    /**
+     * Waits for the authority to issue grants for registered nodes. The returned grants are sorted
+     * by node name.
+     *
+     * @param registered the node names, by record key
+     */
+    Enrolled awaitGrants(SortedMap<RecordKey, String> registered) throws IOException {
+        var issued =
+                grantIssuer.await(
+                        authority.with(manifests),
+                        records -> grants(records).keySet().containsAll(registered.keySet()));
+        var published = new ArrayList<>(issued.records());
+        if (published.stream().noneMatch(record -> payload(record) instanceof TrustBundle)) {
+            published.add(authority.trust());
+        }
+        var granted = grants(published);
+        var grants = new ArrayList<NodeGrant>();
+        for (var node : registered.entrySet()) {
+            var grant = granted.get(node.getKey());
+            if (grant == null) {
+                throw new IOException(
+                        "the authority did not issue a grant for %s: %s"
+                                .formatted(node.getValue(), String.join("; ", issued.problems())));
+            }
+            grants.add(grant);
+        }
+        grants.sort(Comparator.comparing(NodeGrant::name));
+        return new Enrolled(grants, published, issued.problems());
+    }
+
+    /**
+     * Permanently revokes the keys of a node and deletes its invitation. The node keeps its name,
+     * its entry in the manifests and its addresses, so that it can join again with new keys.
+     *
+     * @return the revoked record key, or null if the node had no keys
+     */
+    public @Nullable RecordKey revoke(String node) throws IOException {
+        var registrations = new RegistrationStore(authority.registrations());
+
+        NodeKeys keys;
+        try (var _ = authority.lock()) {
+            TokenPolicy.DENY_ALL.write(authority, node);
+            authority.invitations().delete(node);
+            var revoked = registrations.of(node).withKeysRevoked();
+            keys = revoked.keys();
+            if (keys == null) {
+                return null;
+            }
+            registrations.put(node, revoked);
+        }
+        awaitRevoked(node, keys.recordKey());
+        return keys.recordKey();
+    }
+
+    /**
+     * Waits until the authority has published the revocation, then clears the registration so that
+     * new keys can be registered.
+     */
+    void awaitRevoked(String node, RecordKey key) throws IOException {
+        grantIssuer.await(authority.with(manifests), records -> isRevokedOrUnknown(key, records));
+        var registrations = new RegistrationStore(authority.registrations());
+        try (var _ = authority.lock()) {
+            var now = registrations.of(node);
+            if (now.keys() != null && now.keys().recordKey().equals(key)) {
+                registrations.put(node, now.withoutKeys());
+            }
+        }
+    }
+
+    /**
+     * Returns whether the key's revocation is published, or the key never had a published grant.
+     */
+    private static boolean isRevokedOrUnknown(RecordKey key, List<SignedRecord> published) {
+        return !grants(published).containsKey(key)
+                || published.stream()
+                        .anyMatch(record ->
+                                payload(record) instanceof Revocation(var revoked, _, _)
+                                        && revoked.equals(key));
+    }
+
+    private static Map<RecordKey, NodeGrant> grants(List<SignedRecord> published) {
+        return published.stream()
+                .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
+                .map(NodeEnrollment::payload)
+                .filter(NodeGrant.class::isInstance)
+                .map(NodeGrant.class::cast)
+                .collect(
+                        Collectors.toMap(
+                                NodeGrant::recordKey, Function.identity(), (one, _) -> one));
+    }
+
+    private static @Nullable Payload payload(SignedRecord record) {
+        return record.decode().map(DecodedRecord::payload).orElse(null);
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.model.RecordKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The history of the tokens that hosts used to join under one node name. It contains no secrets.
+ * Each line of the file has the time, the Node UID, the token ID and the record key.
+ */
+record UsedTokens(String node, List<Use> uses) {
+    /**
+     * The maximum number of token joins per node and day. Each join revokes a key, and all nodes
+     * store that revocation permanently.
+     */
+    static final int MAX_JOINS_PER_DAY = 5;
+
+    static final int MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+    UsedTokens {
+        uses = List.copyOf(uses);
+    }
+
+    record Use(Instant at, String nodeUid, String token, RecordKey key) {
+        private static Use parse(String line) {
+            var words = line.split(" ", -1);
+            if (words.length != 4) {
+                throw new IllegalArgumentException("expected four fields per line");
+            }
+            return new Use(Instant.parse(words[0]), words[1], words[2], RecordKey.ofHex(words[3]));
+        }
+
+        private String line() {
+            return "%s %s %s %s\n".formatted(at, nodeUid, token, key.hex());
+        }
+    }
+
+    static UsedTokens read(AuthorityDirectory authority, String node) throws IOException {
+        var file = file(authority, node);
+        try {
+            var text = Files.exists(file) ? BoundedFile.text(file, MAX_FILE_BYTES) : "";
+            return new UsedTokens(node, text.lines().map(Use::parse).toList());
+        } catch (IllegalArgumentException | DateTimeParseException damaged) {
+            throw new IOException(
+                    "%s is corrupt (%s); remove the file".formatted(file, damaged.getMessage()),
+                    damaged);
+        }
+    }
+
+    void write(AuthorityDirectory authority) throws IOException {
+        AtomicFile.write(
+                file(authority, node), uses.stream().map(Use::line).collect(Collectors.joining()));
+    }
+
+    /**
+     * Returns the history after a join request with this token. The same key may reuse the token,
+     * but any other key is rejected.
+     */
+    UsedTokens with(BoundToken token, RecordKey key, Instant now) throws JoinRejectedException {
+        for (var use : uses) {
+            if (use.token().equals(token.id())) {
+                if (use.key().equals(key)) {
+                    return this;
+                }
+                throw new JoinRejectedException(
+                        ("this token was already used at %s by a host with key %.8s."
+                                        + " If that host is not yours, run 'selvedge revoke %s'."
+                                        + " Otherwise delete the pod, so that its replacement gets a"
+                                        + " new token")
+                                .formatted(use.at(), use.key(), node));
+            }
+        }
+        if (uses.stream().filter(use -> Duration.between(use.at(), now).toDays() == 0).count()
+                >= MAX_JOINS_PER_DAY) {
+            throw new JoinRejectedException(
+                    ("%s has reached the limit of %d token joins per day. Store its"
+                                    + " enrollment directory on the host, so that it survives pod"
+                                    + " restarts. To join before the limit resets, use an invitation")
+                            .formatted(node, MAX_JOINS_PER_DAY));
+        }
+        var all = new ArrayList<>(uses);
+        all.add(new Use(now.truncatedTo(ChronoUnit.SECONDS), token.nodeUid(), token.id(), key));
+        return new UsedTokens(node, all);
+    }
+
+    private static Path file(AuthorityDirectory authority, String node) {
+        return authority.path().resolve("tokens").resolve(node);
+    }
+}

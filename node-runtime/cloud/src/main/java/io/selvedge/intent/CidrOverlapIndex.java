@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.model.Cidr;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sorted index of non-overlapping CIDRs and their owners. Because the entries never overlap, a
+ * new CIDR only has to be compared with its two neighbours.
+ */
+final class CidrOverlapIndex {
+    private final EffectiveObjects objects;
+    private final TreeMap<Cidr, Claim> claims = new TreeMap<>();
+
+    /** A CIDR and the manifest object that declares it. */
+    record Claim(Declaration owner, LocatedValue<Cidr> cidr) {}
+
+    CidrOverlapIndex(EffectiveObjects objects) {
+        this.objects = objects;
+    }
+
+    /**
+     * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is
+     * rejected instead.
+     */
+    void claim(Declaration owner, LocatedValue<Cidr> cidr) {
+        var claim = new Claim(owner, cidr);
+        var other = overlapping(cidr.value());
+        if (other == null) {
+            claims.put(cidr.value(), claim);
+        } else if (objects.isEffective(other.owner())) {
+            objects.rejectEither(
+                    owner,
+                    ConflictErrors.overlap(claim, other),
+                    other.owner(),
+                    ConflictErrors.overlap(other, claim));
+        }
+    }
+
+    @Nullable Claim overlapping(Cidr cidr) {
+        var below = claims.floorEntry(cidr);
+        if (below != null && below.getKey().overlaps(cidr)) {
+            return below.getValue();
+        }
+        var above = claims.ceilingEntry(cidr);
+        return above != null && above.getKey().overlaps(cidr) ? above.getValue() : null;
+    }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.OfBlock;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfPool;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudAccess;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Role;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives the cloud network settings from the accepted Nodes, and determines each node's roles, pod
+ * CIDRs and cloud access under the cloud's CNI.
+ */
+final class CloudNetworkAssembler {
+
+    /** The space for cloud prefixes and addresses in the fabric settings record, in bytes. */
+    private static final int MAX_BYTES = 12 * 1024;
+
+    /**
+     * The maximum encoding overhead of one prefix or address in the fabric settings record, in
+     * bytes.
+     */
+    private static final int ENTRY_OVERHEAD = 7;
+
+    private final EffectiveObjects objects;
+    private final OfFabric fabric;
+    private final List<OfNode> nodes;
+    private final Map<IpAddress, Long> addressCounts;
+
+    /**
+     * The names of the nodes that are denied access to the cloud. The denial applies even if the
+     * Node is rejected and its last valid version is used for everything else.
+     */
+    private final Set<String> deniedNodes = new HashSet<>();
+
+    CloudNetworkAssembler(
+            EffectiveObjects objects, OfFabric fabric, DeclaredObjects.Snapshot declared) {
+        this.objects = objects;
+        for (var each : declared.declarations()) {
+            if (each instanceof OfNode node && node.node().cloudAccess().denied()) {
+                deniedNodes.add(node.node().name());
+            }
+        }
+        this.fabric = fabric;
+        this.nodes = objects.all(OfNode.class);
+        this.addressCounts =
+                nodes.stream()
+                        .flatMap(this::allowedAddresses)
+                        .collect(Collectors.groupingBy(each -> each, Collectors.counting()));
+    }
+
+    /**
+     * Returns a node's effective roles. If the cloud uses another CNI, every cloud node runs
+     * Selvedge, so a cloud node is only an agent unless it is labelled to run the authority.
+     */
+    SortedSet<Role> roles(OfNode node) {
+        var roles = node.node().roles();
+        return fabric.cni() != Cni.SELVEDGE
+                        && roles.equals(Set.of(Role.CLOUD))
+                        && !node.cniMetadata().authority()
+                ? new TreeSet<>(Set.of(Role.AGENT))
+                : roles;
+    }
+
+    SortedSet<Cidr> podCidrs(OfNode node) {
+        return LocatedValue.values(node.podCidrsUnder(fabric.cni()));
+    }
+
+    CloudAccess access(OfNode node) {
+        return node.isEdge()
+                ? new CloudAccess(
+                        node.node().cloudAccess().denied()
+                                || deniedNodes.contains(node.node().name()),
+                        addresses(node))
+                : CloudAccess.PODS_ONLY;
+    }
+
+    CloudNetwork network() {
+        var pods = new ArrayList<>(pools());
+        var hosts = new TreeMap<IpAddress, IpAddress>();
+        for (var node : nodes) {
+            if (node.isEdge()) {
+                continue;
+            }
+            var own = podCidrs(node);
+            if (fabric.cni() != Cni.SELVEDGE || !node.node().roles().contains(Role.CONNECTOR)) {
+                pods.addAll(own);
+            }
+            if (own.isEmpty() && fabric.cni() == Cni.CALICO) {
+                objects.report(
+                        node.location()
+                                .error(
+                                        node.title()
+                                                + " has no address in the Calico overlay, so its pods"
+                                                + " cannot reach any edge",
+                                        "wait until Calico runs on this node, and make sure"
+                                                + " that the IPPool sets ipipMode or vxlanMode"));
+            }
+            if (!own.isEmpty() && node.node().roles().contains(Role.CONNECTOR)) {
+                reportGatewayConflicts(own);
+            }
+            for (var address : addresses(node)) {
+                Cidr.gatewayFor(address, own).ifPresent(gateway -> hosts.put(address, gateway));
+            }
+        }
+        return truncateToFit(Cidr.merged(pods), hosts);
+    }
+
+    /**
+     * Returns the cloud's pod ranges under Calico. Whole IPPools are used, because Calico adds and
+     * removes blocks and lends addresses between nodes. The remaining blocks of disabled IPPools
+     * are also included.
+     */
+    private SortedSet<Cidr> pools() {
+        var pools = new TreeSet<Cidr>();
+        if (fabric.cni() == Cni.CALICO) {
+            objects.all(OfPool.class).stream()
+                    .flatMap(pool -> Stream.ofNullable(pool.cidr()))
+                    .forEach(cidr -> pools.add(cidr.value()));
+            objects.all(OfBlock.class).stream()
+                    .map(block -> block.cidr().value())
+                    .filter(block ->
+                            fabric.podPools().stream()
+                                    .noneMatch(pool -> pool.value().cidr().overlaps(block)))
+                    .forEach(pools::add);
+        }
+        return Cidr.intersection(pools, LocatedValue.values(fabric.clusterCidrs()));
+    }
+
+    /**
+     * Reports an error if Calico may assign a connector's address to a pod. A connector uses the
+     * first address of each cluster CIDR in which it has no pod CIDR.
+     */
+    private void reportGatewayConflicts(SortedSet<Cidr> connectors) {
+        var pools = List.copyOf(pools());
+        fabric.clusterCidrs().stream()
+                .filter(cluster ->
+                        connectors.stream().noneMatch(cluster.value()::contains)
+                                && contains(pools, cluster.value().base()))
+                .forEach(cluster ->
+                        objects.report(
+                                cluster.location()
+                                        .error(
+                                                ("the connector uses address %s, which Calico may"
+                                                                + " also assign to a pod")
+                                                        .formatted(cluster.value().base()),
+                                                "specify one cluster CIDR that contains all"
+                                                        + " IPPools, or a cluster CIDR that starts before"
+                                                        + " this address")));
+    }
+
+    private CloudNetwork truncateToFit(
+            SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
+        int size =
+                pods.stream().mapToInt(cidr -> size(cidr.base())).sum()
+                        + 2 * hosts.keySet().stream().mapToInt(CloudNetworkAssembler::size).sum();
+        if (size > MAX_BYTES) {
+            objects.report(
+                    fabric.location()
+                            .error(
+                                    ("the cloud has %d pod prefixes and %d node"
+                                                    + " addresses, which do not fit in the fabric"
+                                                    + " settings, so the last ones are not sent to edges")
+                                            .formatted(pods.size(), hosts.size()),
+                                    "narrow spec.nodeCIDRs.cloud, and assign adjacent"
+                                            + " pod CIDRs to the cloud nodes"));
+        }
+        while (size > MAX_BYTES) {
+            size -=
+                    hosts.isEmpty()
+                            ? size(pods.removeLast().base())
+                            : 2 * size(hosts.pollLastEntry().getKey());
+        }
+        return new CloudNetwork(fabric.cni(), pods, hosts);
+    }
+
+    private static int size(IpAddress address) {
+        return address.bytes().size() + ENTRY_OVERHEAD;
+    }
+
+    /**
+     * Returns the host addresses that belong to this node only. Different sites may use the same
+     * LAN range, so an address that two nodes report is ignored for both.
+     */
+    private SortedSet<IpAddress> addresses(OfNode node) {
+        return allowedAddresses(node)
+                .filter(address -> addressCounts.getOrDefault(address, 0L) == 1)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /**
+     * Returns the node's reported addresses that are within the Fabric's node CIDRs. A kubelet can
+     * report any address, so other addresses are not trusted.
+     */
+    private Stream<IpAddress> allowedAddresses(OfNode node) {
+        var ranges = fabric.nodeCidrs();
+        return node.node().cloudAccess().addresses().stream()
+                .filter(address ->
+                        node.isEdge()
+                                ? contains(ranges.edges(), address)
+                                        && !contains(ranges.cloud(), address)
+                                : contains(ranges.cloud(), address));
+    }
+
+    private static boolean contains(List<Cidr> ranges, IpAddress address) {
+        return ranges.stream().anyMatch(range -> range.contains(address));
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The result of reading an intent source: the individual declared objects, not yet checked against
+ * each other, or the reason why the source could not be read.
+ */
+public sealed interface DeclaredObjects {
+    /**
+     * The complete content of an intent source: its valid declarations and its rejected objects.
+     */
+    record Snapshot(List<Declaration> declarations, List<Rejection> rejections)
+            implements DeclaredObjects {
+        public Snapshot {
+            declarations = List.copyOf(declarations);
+            rejections = List.copyOf(rejections);
+        }
+
+        /** Joins the declarations and rejections of several files or objects, in order. */
+        public static Snapshot concat(List<Snapshot> parts) {
+            return new Snapshot(
+                    parts.stream().flatMap(part -> part.declarations.stream()).toList(),
+                    parts.stream().flatMap(part -> part.rejections.stream()).toList());
+        }
+
+        /**
+         * Returns only the Fabric, Node and Community objects, so that an error in another kind of
+         * object cannot remove a node.
+         */
+        public Snapshot essential() {
+            return new Snapshot(
+                    declarations.stream().flatMap(Snapshot::essential).toList(),
+                    rejections.stream().filter(each -> isEssential(each.key())).toList());
+        }
+
+        /**
+         * Retains a declaration only if it is essential. A Calico IPPool is retained without its
+         * CIDR, because only the presence of Calico matters.
+         */
+        private static Stream<Declaration> essential(Declaration declaration) {
+            return declaration instanceof Declaration.OfPool(var name, var location, _)
+                    ? Stream.of(new Declaration.OfPool(name, location, null))
+                    : Stream.of(declaration).filter(each -> isEssential(each.key()));
+        }
+
+        private static boolean isEssential(String key) {
+            return Stream.of(IntentKind.values())
+                    .noneMatch(
+                            kind -> !kind.isEssential() && key.startsWith(kind.kindName() + " "));
+        }
+    }
+
+    /**
+     * Indicates that no consistent snapshot of the source could be read, for example because the
+     * directory is missing, has no manifests, or changes continuously.
+     */
+    record Unreadable(String reason) implements DeclaredObjects {}
+
+    /**
+     * An object that is invalid on its own, or an invalid part of an object that is otherwise
+     * accepted.
+     *
+     * @param key the object's {@link Declaration#key}; empty if the object cannot be identified, in
+     *     which case it may be any object that the file previously declared
+     */
+    record Rejection(String key, ManifestError error) {}
+}

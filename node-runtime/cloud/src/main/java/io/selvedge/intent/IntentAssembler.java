@@ -1,0 +1,372 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.Connector;
+import io.selvedge.intent.Declaration.OfCommunity;
+import io.selvedge.intent.Declaration.OfEndpoints;
+import io.selvedge.intent.Declaration.OfFabric;
+import io.selvedge.intent.Declaration.OfNode;
+import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Memo;
+import io.selvedge.model.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the declared manifest objects into an intent (the desired state of the fabric). An
+ * invalid object is rejected individually, and its last valid version is used instead. If two
+ * objects conflict, the object that changed is rejected. Assembly has no side effects.
+ *
+ * <p>Validation runs in rounds until a round rejects nothing. It always terminates, because an
+ * object can only fall back to its last valid version and then be dropped.
+ */
+public final class IntentAssembler {
+    /** The label that marks a Kubernetes Node as a connector. */
+    public static final String CONNECTOR_LABEL = "node-role.kubernetes.io/connector";
+
+    /** The member name that FabEdge uses in a Community to refer to all connectors of a cluster. */
+    private static final String ANY_CONNECTOR = "connector";
+
+    private final EffectiveObjects objects;
+    private final LastGoodObjects last;
+    private final Cache cache;
+
+    /**
+     * Caches assembled services, so that repeated assemblies skip unchanged services. Not
+     * thread-safe.
+     */
+    public static final class Cache {
+        private final Memo<ServiceAssembler.Inputs, ServiceIntent> services = new Memo<>();
+    }
+
+    private IntentAssembler(EffectiveObjects objects, LastGoodObjects last, Cache cache) {
+        this.cache = cache;
+        this.objects = objects;
+        this.last = last;
+    }
+
+    /**
+     * Assembles an intent from the objects of a source. Returns {@link IntentResult.Loaded}, or
+     * {@link IntentResult.Rejected} if there is no valid Fabric with a usable connector.
+     *
+     * @param source the name of the source, for errors that have no specific location
+     * @param last the last valid objects, with the current addresses of DNS host names
+     */
+    public static IntentResult assemble(
+            String source, DeclaredObjects.Snapshot read, LastGoodObjects last) {
+        return assemble(source, read, last, new Cache());
+    }
+
+    /** Assembles an intent using a cache of services. The cache does not affect the result. */
+    public static IntentResult assemble(
+            String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
+        var objects = new EffectiveObjects(source, read, last);
+        var assembler = new IntentAssembler(objects, last, cache);
+        OfFabric fabric = null;
+        int before;
+        do {
+            before = objects.rejectionCount();
+            if (!(objects.get(EffectiveObjects.FABRIC) instanceof OfFabric effective)) {
+                break;
+            }
+            fabric = effective;
+            assembler.check(fabric);
+        } while (objects.rejectionCount() > before);
+        return fabric == null
+                ? new IntentResult.Rejected(objects.errors())
+                : assembler.buildResult(fabric, read);
+    }
+
+    private void check(OfFabric fabric) {
+        var ranges = new CidrOverlapCheck(objects, fabric);
+        new FabricCidrCheck(fabric).errors().forEach(error -> objects.reject(fabric, error));
+        if (objects.isEffective(fabric)) {
+            ranges.checkExternalCidrs();
+        }
+        if (!wasRolledBack(fabric)) {
+            ranges.checkPods();
+        }
+        if (!wasRolledBack(fabric)) {
+            checkUids();
+            checkAddresses();
+            fabric.connectors().forEach(connector -> checkConnector(fabric, connector));
+        }
+    }
+
+    /** Returns whether the Fabric was rejected and replaced with its last valid version. */
+    private boolean wasRolledBack(OfFabric fabric) {
+        return objects.canFallBack(fabric) && !objects.isEffective(fabric);
+    }
+
+    private void checkUids() {
+        var byUid = new HashMap<String, OfNode>();
+        for (var node : objects.all(OfNode.class)) {
+            String uid = node.node().uid();
+            var before = uid.isEmpty() ? null : byUid.putIfAbsent(uid, node);
+            if (before != null && objects.isEffective(before)) {
+                objects.reject(node, ConflictErrors.sameUid(node, before));
+            }
+        }
+    }
+
+    private void checkAddresses() {
+        var byAddress = new HashMap<IpAddress, OfService>();
+        var byNodePort = new HashMap<String, OfService>();
+        for (var service : objects.all(OfService.class)) {
+            for (var address : service.clusterIps()) {
+                var before = byAddress.putIfAbsent(address.value(), service);
+                if (before != null && objects.isEffective(before)) {
+                    objects.reject(service, ConflictErrors.sameAddress(address, before));
+                }
+            }
+            for (var port : service.spec().ports()) {
+                var before =
+                        port.nodePort() == 0
+                                ? null
+                                : byNodePort.putIfAbsent(
+                                        port.protocol() + port.nodePort(), service);
+                if (before != null && objects.isEffective(before)) {
+                    objects.reject(
+                            service,
+                            service.location()
+                                    .error(
+                                            "nodePort %d is already used by %s, declared at %s"
+                                                    .formatted(
+                                                            port.nodePort(),
+                                                            before.title(),
+                                                            before.location().brief()),
+                                            "choose a different nodePort"));
+                }
+            }
+        }
+    }
+
+    /**
+     * Rejects the change that made a connector unusable: a changed Fabric if there is one,
+     * otherwise the deletion or change of the connector's Node.
+     */
+    private void checkConnector(OfFabric fabric, Connector connector) {
+        var error = connectorError(connector);
+        if (error == null) {
+            return;
+        }
+        var key = Declaration.key("Node", connector.node().value());
+        var now = objects.get(key);
+        if (objects.canFallBack(fabric)) {
+            objects.reject(fabric, error);
+        } else if (now == null) {
+            objects.restoreDeleted(key, ConflictErrors.connectorDeleted(connector.node()));
+        } else if (!isConnector(now) && objects.canFallBack(now)) {
+            objects.reject(now, error);
+        }
+    }
+
+    /** Returns the error that makes a connector unusable, or null if the connector is valid. */
+    private @Nullable ManifestError connectorError(Connector connector) {
+        var name = connector.node();
+        var node = node(name.value());
+        if (node == null) {
+            return name.location()
+                    .error(
+                            "Node " + name.value() + " does not exist",
+                            "add a manifest for the Node or correct the name");
+        }
+        if (!isConnector(node)) {
+            return name.location()
+                    .error(
+                            "Node %s, declared at %s, is not a connector"
+                                    .formatted(name.value(), node.location().brief()),
+                            "label the Node with " + CONNECTOR_LABEL);
+        }
+        return addresses(connector.publicAddresses(), connector.publicHosts()).isEmpty()
+                ? ConflictErrors.unresolved(connector.publicHosts().getFirst())
+                : null;
+    }
+
+    private static boolean isConnector(Declaration declaration) {
+        return declaration instanceof OfNode node && node.node().roles().contains(Role.CONNECTOR);
+    }
+
+    private void reportUnresolvedHosts(List<LocatedValue<String>> hosts) {
+        hosts.stream()
+                .filter(host -> !last.hosts().containsKey(host.value()))
+                .forEach(host -> objects.report(ConflictErrors.unresolved(host)));
+    }
+
+    private @Nullable OfNode node(String name) {
+        return objects.get(Declaration.key("Node", name)) instanceof OfNode node ? node : null;
+    }
+
+    private List<IpAddress> addresses(List<IpAddress> literals, List<LocatedValue<String>> hosts) {
+        var all = new LinkedHashSet<>(literals);
+        hosts.forEach(host -> all.addAll(last.hosts().getOrDefault(host.value(), List.of())));
+        return List.copyOf(all);
+    }
+
+    /**
+     * Builds the intent from the accepted objects. References to missing or rejected objects are
+     * omitted and reported as errors.
+     */
+    private IntentResult buildResult(OfFabric fabric, DeclaredObjects.Snapshot read) {
+        var connectors = new TreeMap<String, List<IpAddress>>();
+        for (var connector : fabric.connectors()) {
+            var name = connector.node().value();
+            var error = connectorError(connector);
+            reportUnresolvedHosts(connector.publicHosts());
+            if (error == null) {
+                connectors.put(
+                        name, addresses(connector.publicAddresses(), connector.publicHosts()));
+            } else {
+                objects.reportUnresolved(Declaration.key("Node", name), error);
+            }
+        }
+        var calico = new CalicoBlocks(objects);
+        calico.reportPoolOverlaps(fabric);
+        var cloud = new CloudNetworkAssembler(objects, fabric, read);
+        var nodes = new TreeMap<String, NodeIntent>();
+        for (var node : objects.all(OfNode.class)) {
+            nodes.put(
+                    node.node().name(),
+                    intent(
+                            node,
+                            cloud,
+                            fabric.cni() == Cni.CALICO ? new TreeSet<>() : calico.of(node),
+                            publicPort(fabric, node.node())));
+        }
+        var communities = new TreeMap<String, CommunityIntent>();
+        for (var community : objects.all(OfCommunity.class)) {
+            var members = members(fabric.cluster(), community, connectors.keySet());
+            communities.put(community.name(), new CommunityIntent(community.name(), members));
+        }
+        var services = services(fabric);
+        if (connectors.isEmpty() || objects.get(EffectiveObjects.FABRIC) == null) {
+            return new IntentResult.Rejected(objects.errors());
+        }
+        return new IntentResult.Loaded(
+                new Intent(
+                        new FabricIntent(
+                                fabric.cluster(),
+                                LocatedValue.values(fabric.clusterCidrs()),
+                                LocatedValue.values(fabric.serviceCidrs()),
+                                connectors,
+                                LocatedValue.values(fabric.podPools()),
+                                fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
+                                cloud.network(),
+                                fabric.ports()),
+                        nodes,
+                        communities,
+                        services),
+                objects.errors(),
+                objects.toLastGood());
+    }
+
+    /**
+     * Returns the services that the fabric can serve: headless services, and services with a
+     * cluster IP in one of the Fabric's service CIDRs.
+     */
+    private SortedMap<String, ServiceIntent> services(OfFabric fabric) {
+        var cidrs = new FabricCidrCheck(fabric);
+        var pods =
+                new ServiceAssembler(
+                        objects.all(OfEndpoints.class),
+                        name ->
+                                Optional.ofNullable(node(name))
+                                        .map(node -> node.node().zone())
+                                        .orElse(""),
+                        cache.services);
+        var services = new TreeMap<String, ServiceIntent>();
+        var outside = new ArrayList<OfService>();
+        for (var service : objects.all(OfService.class)) {
+            var inside =
+                    service.spec().clusterIps().stream().filter(cidrs::isInServiceCidr).toList();
+            if (inside.size() < service.clusterIps().size()) {
+                outside.add(service);
+            }
+            var intent = pods.intent(service, inside);
+            boolean isHeadless = service.clusterIps().isEmpty();
+            if (isHeadless || !inside.isEmpty()) {
+                services.put(service.spec().id(), intent);
+            }
+        }
+        if (!outside.isEmpty()) {
+            objects.report(ConflictErrors.outsideServiceCidrs(cidrs, outside));
+        }
+        cache.services.retain(services.keySet());
+        return services;
+    }
+
+    /**
+     * Returns a node's public port. For a connector, the port in the Fabric overrides the port in
+     * the Node.
+     */
+    private static int publicPort(OfFabric fabric, NodeIntent node) {
+        return fabric.connectors().stream()
+                .filter(connector -> connector.node().value().equals(node.name()))
+                .mapToInt(Connector::publicPort)
+                .findFirst()
+                .orElse(node.publicPort());
+    }
+
+    private NodeIntent intent(
+            OfNode declared, CloudNetworkAssembler cloud, SortedSet<Cidr> blocks, int publicPort) {
+        reportUnresolvedHosts(declared.publicHosts());
+        var node = declared.node();
+        return new NodeIntent(
+                node.name(),
+                node.uid(),
+                cloud.roles(declared),
+                node.site(),
+                node.zone(),
+                node.region(),
+                cloud.podCidrs(declared),
+                addresses(node.publicAddresses(), declared.publicHosts()),
+                blocks,
+                cloud.access(declared),
+                publicPort);
+    }
+
+    private SortedSet<String> members(
+            String cluster, OfCommunity community, Collection<String> connectors) {
+        var known = new TreeSet<String>();
+        for (var member : community.members()) {
+            int dot = member.value().indexOf('.');
+            String of = member.value().substring(0, dot);
+            String node = member.value().substring(dot + 1);
+            if (!of.equals(cluster)) {
+                boolean isKnown = objects.get(Declaration.key("Cluster", of)) != null;
+                objects.report(ConflictErrors.memberOfOtherCluster(member, of, isKnown, cluster));
+            } else if (node(node) != null) {
+                known.add(member.value());
+            } else if (node.equals(ANY_CONNECTOR)) {
+                connectors.forEach(connector -> known.add(cluster + "." + connector));
+            } else {
+                objects.reportUnresolved(
+                        Declaration.key("Node", node),
+                        member.location()
+                                .error(
+                                        "Node " + node + " does not exist",
+                                        "add a manifest for the Node or remove member %s"
+                                                .formatted(member.value())));
+            }
+        }
+        return known;
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.model.IpAddress;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The objects from which the last intent was assembled. If a new version of an object is rejected,
+ * the version stored here is used instead.
+ *
+ * @param objects the objects, by {@link Declaration#key}
+ * @param hosts the resolved addresses of each DNS host name
+ */
+public record LastGoodObjects(
+        SortedMap<String, AcceptedObject> objects, SortedMap<String, List<IpAddress>> hosts) {
+    public static final LastGoodObjects EMPTY =
+            new LastGoodObjects(new TreeMap<>(), new TreeMap<>());
+
+    public LastGoodObjects {
+        objects = Collections.unmodifiableSortedMap(new TreeMap<>(objects));
+        hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+    }
+
+    /**
+     * An accepted manifest object and the file that declared it.
+     *
+     * @param file the file in which the source declared the object
+     */
+    public record AcceptedObject(String file, Declaration declaration) {}
+
+    /** Returns a copy with the same objects and the given addresses of DNS host names. */
+    public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
+        return new LastGoodObjects(objects, addresses);
+    }
+
+    /**
+     * Returns whether the stored version of an object has the same content as the given
+     * declaration, ignoring source locations.
+     */
+    boolean containsSame(Declaration declaration) {
+        var before = objects.get(declaration.key());
+        return before != null
+                && (before.declaration().equals(declaration)
+                        || before.declaration().content().equals(declaration.content()));
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.Declaration.OfEndpoints;
+import io.selvedge.intent.Declaration.OfService;
+import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Memo;
+import io.selvedge.model.ServiceSpec.Nearness;
+import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.model.ServiceSpec.Port;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** Combines each service with the pods that its EndpointSlices list. */
+final class ServiceAssembler {
+    private final Map<String, List<OfEndpoints>> slices;
+    private final UnaryOperator<String> zones;
+    private final Memo<Inputs, ServiceIntent> memo;
+
+    /**
+     * All inputs of an assembled service, used as its cache key. The zones of the pods' nodes are
+     * included only if the service has a traffic distribution preference.
+     */
+    record Inputs(
+            OfService service,
+            List<IpAddress> addresses,
+            List<OfEndpoints> slices,
+            List<String> zones) {}
+
+    /**
+     * Indexes the given EndpointSlices by service.
+     *
+     * @param zones maps a node name to its zone, or to an empty string if the node has no zone
+     */
+    ServiceAssembler(
+            Collection<OfEndpoints> slices,
+            UnaryOperator<String> zones,
+            Memo<Inputs, ServiceIntent> memo) {
+        this.memo = memo;
+        this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpoints::service));
+        this.zones = zones;
+    }
+
+    /**
+     * Returns a service together with its pods.
+     *
+     * @param addresses the service's cluster IPs that are within the Fabric's service CIDRs
+     */
+    ServiceIntent intent(OfService service, List<IpAddress> addresses) {
+        var own = slices.getOrDefault(service.spec().id(), List.of());
+        var podZones =
+                service.prefers() == Nearness.ALL
+                        ? List.<String>of()
+                        : own.stream()
+                                .flatMap(slice -> slice.podsByNode().keySet().stream())
+                                .map(zones)
+                                .toList();
+        return memo.get(
+                service.spec().id(),
+                new Inputs(service, addresses, own, podZones),
+                () -> intent(service, addresses, own));
+    }
+
+    private ServiceIntent intent(
+            OfService service, List<IpAddress> addresses, List<OfEndpoints> own) {
+        var ports = new TreeSet<Port>();
+        for (var port : service.spec().ports()) {
+            // Use the target port of the largest slice as the default, so that few pods need an
+            // override.
+            int target =
+                    own.stream()
+                            .filter(slice -> slice.ports().containsKey(port.name()))
+                            .max(
+                                    Comparator.comparingInt(OfEndpoints::size)
+                                            .thenComparing(slice ->
+                                                    slice.ports().getOrDefault(port.name(), 0)))
+                            .map(slice -> slice.ports().get(port.name()))
+                            .orElse(port.targetPort());
+            ports.add(new Port(port.name(), port.protocol(), port.port(), target, port.nodePort()));
+        }
+        var prefers =
+                own.stream().anyMatch(ServiceAssembler::hasHints)
+                        ? Nearness.ALL
+                        : service.prefers();
+        var pods = new TreeMap<String, SortedSet<Pod>>();
+        for (var slice : own) {
+            var targets = targets(slice, ports);
+            slice.podsByNode()
+                    .forEach((node, all) ->
+                            all.forEach(pod ->
+                                    pods.computeIfAbsent(node, _ -> new TreeSet<>())
+                                            .add(withTraits(pod, node, targets, prefers))));
+        }
+        return new ServiceIntent(service.spec().withFrontend(addresses, ports), pods);
+    }
+
+    /**
+     * Returns the target ports of a slice that differ from the service's defaults. Kubernetes puts
+     * pods that lack a named port in a slice without that port, which is mapped to 0.
+     */
+    private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
+        var others = new TreeMap<String, Integer>();
+        for (var port : ports) {
+            int target = slice.ports().getOrDefault(port.name(), 0);
+            if (target != port.targetPort()) {
+                others.put(port.name(), target);
+            }
+        }
+        return others;
+    }
+
+    /**
+     * Adds target port overrides and topology hints to a pod. The hints are derived here because,
+     * with a directory of manifests, no Kubernetes controller sets them.
+     */
+    private Pod withTraits(
+            Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {
+        if (targets.isEmpty() && prefers == Nearness.ALL) {
+            return pod;
+        }
+        var traits = pod.traits().withTargets(targets);
+        if (prefers != Nearness.ALL) {
+            var zone = traits.zone().isEmpty() ? zones.apply(node) : traits.zone();
+            traits =
+                    traits.withHints(
+                            prefers == Nearness.NODE && !node.isEmpty() ? List.of(node) : List.of(),
+                            zone.isEmpty() ? List.of() : List.of(zone));
+        }
+        return new Pod(null, pod.name(), pod.address(), traits);
+    }
+
+    private static boolean hasHints(OfEndpoints slice) {
+        return slice.podsByNode().values().stream()
+                .flatMap(Set::stream)
+                .map(Pod::traits)
+                .anyMatch(traits -> !traits.forNodes().isEmpty() || !traits.forZones().isEmpty());
+    }
+}

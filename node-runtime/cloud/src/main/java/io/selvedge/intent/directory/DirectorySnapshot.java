@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.directory;
+
+import io.selvedge.intent.manifest.YamlField;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * A consistent snapshot of the files in a directory. The directory is listed, read and listed again
+ * until nothing has changed in between. A directory that disappears meanwhile is reported as
+ * unreadable, never as having fewer files.
+ */
+public sealed interface DirectorySnapshot {
+    int MAX_ATTEMPTS = 5;
+
+    /** The maximum total size of the files that are read from a directory. */
+    long BYTES_MAX = 32L << 20;
+
+    /**
+     * A snapshot that was read successfully.
+     *
+     * @param tooLong the names of the files that exceed the size limit for a manifest and were not
+     *     read
+     */
+    record Whole(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
+            implements DirectorySnapshot {
+        public Whole {
+            files = Collections.unmodifiableSortedMap(new TreeMap<>(files));
+            tooLong = Collections.unmodifiableSortedSet(new TreeSet<>(tooLong));
+        }
+
+        /**
+         * Returns the content of a file as text.
+         *
+         * @throws CharacterCodingException if the content is not valid UTF-8
+         */
+        public String text(String name) throws CharacterCodingException {
+            byte[] bytes = files.getOrDefault(name, new byte[0]);
+            return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+        }
+    }
+
+    /** A directory that could not be read, with the reason for display to users. */
+    record Unreadable(String reason) implements DirectorySnapshot {}
+
+    /** Reads the files whose names match the filter. */
+    static DirectorySnapshot of(Path directory, Predicate<String> filter) {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            try {
+                var before = DirectoryListing.of(directory, filter);
+                var files = new TreeMap<String, byte[]>();
+                var tooLong = new TreeSet<String>();
+                long totalBytes = 0;
+                for (var file : before.files().entrySet()) {
+                    long size = file.getValue().size();
+                    if (size > YamlField.LENGTH_MAX) {
+                        tooLong.add(file.getKey());
+                        continue;
+                    }
+                    totalBytes += size;
+                    if (totalBytes > BYTES_MAX) {
+                        return new Unreadable(
+                                ("%s contains more than %d MiB; remove the files"
+                                                + " that are not needed")
+                                        .formatted(directory, BYTES_MAX >> 20));
+                    }
+                    try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
+                        files.put(file.getKey(), content.readNBytes((int) size));
+                    }
+                }
+                if (before.equals(DirectoryListing.of(directory, filter))) {
+                    return new Whole(files, tooLong);
+                }
+            } catch (NoSuchFileException gone) {
+                if (!Files.isDirectory(directory)) {
+                    return new Unreadable(directory + " does not exist");
+                }
+            } catch (IOException failed) {
+                return new Unreadable("failed to read %s: %s".formatted(directory, failed));
+            }
+        }
+        return new Unreadable(
+                directory
+                        + " changed during every attempt to read it, or contains a broken"
+                        + " symbolic link");
+    }
+}

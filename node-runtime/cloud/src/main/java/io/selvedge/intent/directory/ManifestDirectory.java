@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.directory;
+
+import io.selvedge.intent.Declaration;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.SourceLocation;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.YamlField;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+
+/**
+ * Reads the intent from a directory of manifests. All {@code *.yaml}, {@code *.yml} and {@code
+ * *.json} files are read as one snapshot. Subdirectories and hidden files, such as editors'
+ * temporary files, are ignored.
+ */
+public record ManifestDirectory(Path directory) {
+    public static boolean isManifest(String fileName) {
+        return !fileName.startsWith(".")
+                && (fileName.endsWith(".yaml")
+                        || fileName.endsWith(".yml")
+                        || fileName.endsWith(".json"));
+    }
+
+    /** Parses the current files, without validating the objects against each other. */
+    public DeclaredObjects declared() {
+        return declared(snapshot());
+    }
+
+    /** Reads the current contents of the manifest files. */
+    public DirectorySnapshot snapshot() {
+        return DirectorySnapshot.of(directory, ManifestDirectory::isManifest);
+    }
+
+    /** Parses the files of the given snapshot instead of the directory's current files. */
+    public DeclaredObjects declared(DirectorySnapshot files) {
+        return switch (files) {
+            case DirectorySnapshot.Unreadable(var reason) -> new DeclaredObjects.Unreadable(reason);
+            case DirectorySnapshot.Whole whole
+                    when whole.files().isEmpty() && whole.tooLong().isEmpty() ->
+                    new DeclaredObjects.Unreadable(
+                            directory + " contains no manifests (*.yaml, *.yml, *.json)");
+            case DirectorySnapshot.Whole whole -> declared(whole);
+        };
+    }
+
+    /** Returns the intent if all manifests are valid, and otherwise all errors. */
+    public IntentResult read(HostResolver resolver) {
+        return switch (declared()) {
+            case DeclaredObjects.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+            case DeclaredObjects.Snapshot whole ->
+                    EffectiveIntent.assembleWithoutFallback(name(), whole, resolver).strict();
+        };
+    }
+
+    public IntentResult read() {
+        return read(HostResolver.system());
+    }
+
+    /** Returns the name that errors use for the directory when no single location is at fault. */
+    public String name() {
+        return String.valueOf(directory.getFileName());
+    }
+
+    private static DeclaredObjects declared(DirectorySnapshot.Whole whole) {
+        var declarations = new ArrayList<Declaration>();
+        var rejections = new ArrayList<Rejection>();
+        for (String file : whole.tooLong()) {
+            rejections.add(new Rejection("", YamlField.tooLong(file).error()));
+        }
+        for (String file : whole.files().keySet()) {
+            try {
+                var read = ManifestReader.read(file, whole.text(file));
+                declarations.addAll(read.declarations());
+                rejections.addAll(read.rejections());
+            } catch (CharacterCodingException notText) {
+                var error =
+                        new SourceLocation(file, 1, 1, "")
+                                .error("is not UTF-8 text", "save it as UTF-8");
+                rejections.add(new Rejection("", error));
+            }
+        }
+        return new DeclaredObjects.Snapshot(declarations, rejections);
+    }
+}

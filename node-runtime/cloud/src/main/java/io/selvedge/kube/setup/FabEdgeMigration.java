@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.setup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.manifest.EffectiveIntent;
+import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.NodeManifest;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.FabEdgeRollbackPod;
+import io.selvedge.model.Intent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Migrates the edges of a Kubernetes cluster from FabEdge to Selvedge, and rolls them back.
+ *
+ * <p>A Node label determines the owner: FabEdge's operator manages an edge with the label, and
+ * Selvedge's operator manages an edge without it. An interrupted step can be resumed by running it
+ * again.
+ *
+ * @param namespace the namespace in which FabEdge is installed
+ */
+public record FabEdgeMigration(ClusterClient cluster, String namespace) {
+    private static final String NODES = "/api/v1/nodes/";
+    private static final String PODS = "/api/v1/namespaces/selvedge/pods";
+
+    /**
+     * Reports what a migration would change, without modifying the cluster. Uses the cluster's
+     * Fabric, or the flags of FabEdge's operator if there is no Fabric yet.
+     */
+    public MigrationReport inspect() throws IOException {
+        var operator = operator();
+        var tunnels = tunnels();
+        var notes = new ArrayList<>(operator.notes());
+        var intent = intent(operator, notes);
+        var edges =
+                intent.nodes().values().stream()
+                        .filter(node -> MigrationReport.isEdge(intent, node.name()))
+                        .map(node ->
+                                MigrationReport.compare(intent, node, tunnels.get(node.name())))
+                        .toList();
+        tunnels.forEach((name, config) -> {
+            if (name.equals(FabEdgeTunnels.CONNECTOR)) {
+                config.peers().stream()
+                        .filter(peer -> !peer.startsWith(intent.fabric().cluster() + "."))
+                        .forEach(peer ->
+                                notes.add(
+                                        ("the connector would lose its tunnel to %s: tunnels"
+                                                        + " to other clusters are not supported yet")
+                                                .formatted(peer)));
+            } else if (!MigrationReport.isEdge(intent, name)) {
+                notes.add(
+                        ("FabEdge manages %s, but Selvedge does not treat it as an"
+                                        + " edge: add the label %s=")
+                                .formatted(name, NodeManifest.EDGE));
+            }
+        });
+        return new MigrationReport(edges, notes, operator.chartValues());
+    }
+
+    /**
+     * Labels all FabEdge edges and then restricts FabEdge's operator to labeled nodes. Returns the
+     * names of the edges.
+     */
+    public SortedSet<String> prepare() throws IOException {
+        var operator = operator();
+        var edges = new TreeSet<>(tunnels().keySet());
+        edges.remove(FabEdgeTunnels.CONNECTOR);
+        if (!operator.isPrepared()) {
+            for (var edge : edges) {
+                label(edge, FabEdgeOperator.PENDING, true);
+            }
+            cluster.send("PUT", deployment(), operator.prepared());
+        }
+        return edges;
+    }
+
+    /**
+     * Migrates an edge to Selvedge by removing its label. FabEdge's operator then stops its agent,
+     * and Selvedge's operator starts an agent that takes over the host.
+     */
+    public void migrate(String node) throws IOException {
+        requirePrepared();
+        fabric();
+        var edge =
+                inspect().edges().stream()
+                        .filter(each -> each.name().equals(node))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new IOException(
+                                        ("edge %s not found: run 'selvedge migrate inspect'"
+                                                        + " to list the edges")
+                                                .formatted(node)));
+        for (var difference : edge.differences()) {
+            if (difference.startsWith("its pod CIDRs")) {
+                throw new IOException("cannot migrate %s: %s".formatted(node, difference));
+            }
+        }
+        cluster.send("DELETE", PODS + "/give-back-" + node, null);
+        label(node, null, false);
+    }
+
+    /**
+     * Starts rolling an edge back to FabEdge. Selvedge's operator stops its agent, a rollback pod
+     * cleans up the host, and FabEdge's agent starts afterwards.
+     */
+    public void rollBack(String node) throws IOException {
+        requirePrepared();
+        var pod = FabEdgeRollbackPod.forNode(node, fabric().at("/spec/workloads"));
+        if (!cluster.send("GET", NODES + node, null)
+                .at("/metadata/annotations")
+                .has(NodeManifest.MIGRATION)) {
+            throw new IOException(
+                    "cannot roll back %s: FabEdge never managed this node".formatted(node));
+        }
+        label(node, "returning", false);
+        if (cluster.send("GET", PODS + "/" + ClusterClient.name(pod), null).isMissingNode()) {
+            cluster.send("POST", PODS, pod);
+        }
+    }
+
+    /**
+     * Returns a description of what a migrating node is still waiting for, or null once its agent
+     * is ready.
+     */
+    public @Nullable String pollMigration(String node) throws IOException {
+        var pods =
+                cluster.list(
+                        PODS
+                                + "?labelSelector=selvedge.io/placement&fieldSelector=spec.nodeName%3D"
+                                + node);
+        if (pods.isEmpty()) {
+            return "the Selvedge agent pod to be created";
+        }
+        var pod = AgentPod.of(pods.getFirst());
+        boolean ready = pods.getFirst().at("/status/containerStatuses/0/ready").asBoolean();
+        return ready
+                ? null
+                : pod.phase() == AgentPod.Phase.RUNNING
+                        ? "%s to become ready".formatted(pod.name())
+                        : describe(pod);
+    }
+
+    /**
+     * Returns a description of what a rollback is still waiting for. Once the rollback pod has
+     * succeeded, hands the node to FabEdge, deletes the pod and returns null.
+     */
+    public @Nullable String pollRollback(String node) throws IOException {
+        var path = PODS + "/give-back-" + node;
+        var pod = cluster.send("GET", path, null);
+        if (pod.at("/status/phase").asText().equals("Succeeded")) {
+            label(node, FabEdgeOperator.PENDING, false);
+            cluster.send("DELETE", path, null);
+            return null;
+        }
+        return describe(AgentPod.of(pod));
+    }
+
+    private static String describe(AgentPod pod) {
+        return pod.name() + (pod.failure().isEmpty() ? "" : " (%s)".formatted(pod.failure()));
+    }
+
+    private Intent intent(FabEdgeOperator operator, List<String> notes) throws IOException {
+        var objects = new ArrayList<ObjectNode>();
+        for (var kind : IntentKind.withoutServices()) {
+            objects.addAll(cluster.list(kind, ""));
+        }
+        if (objects.stream().noneMatch(object -> object.path("kind").asText().equals("Fabric"))) {
+            var connector =
+                    objects.stream()
+                            .filter(object ->
+                                    object.at("/metadata/labels")
+                                            .has(IntentAssembler.CONNECTOR_LABEL))
+                            .findFirst()
+                            .orElseThrow(() ->
+                                    new IOException(
+                                            "no Node has the label "
+                                                    + IntentAssembler.CONNECTOR_LABEL
+                                                    + ": add it to the connector node"));
+            objects.add(operator.fabric(ClusterClient.name(connector)));
+        }
+        var declared = new ArrayList<DeclaredObjects.Snapshot>();
+        for (var object : objects) {
+            var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
+            declared.add(
+                    ManifestReader.read(
+                            kind + "/" + ClusterClient.name(object), object.toString()));
+        }
+        var result =
+                EffectiveIntent.assembleWithoutFallback(
+                        "the cluster",
+                        DeclaredObjects.Snapshot.concat(declared),
+                        HostResolver.system());
+        var errors = result.errors().stream().map(Object::toString).toList();
+        if (result instanceof IntentResult.Loaded loaded) {
+            notes.addAll(errors);
+            return loaded.intent();
+        }
+        throw new IOException(
+                "Selvedge would reject the objects of this cluster: " + String.join("; ", errors));
+    }
+
+    /**
+     * Sets the migration label of a Node, or removes it if the value is null.
+     *
+     * @param markOrigin whether to also add an annotation which records that FabEdge managed the
+     *     node
+     */
+    private void label(String name, @Nullable String value, boolean markOrigin) throws IOException {
+        if (!(cluster.send("GET", NODES + name, null) instanceof ObjectNode node)) {
+            throw new IOException("Node " + name + " does not exist in this cluster");
+        }
+        if (markOrigin) {
+            node.withObject("/metadata/annotations").put(NodeManifest.MIGRATION, "from-fabedge");
+        }
+        var labels = node.withObject("/metadata/labels");
+        if (value == null) {
+            labels.remove(NodeManifest.MIGRATION);
+        } else {
+            labels.put(NodeManifest.MIGRATION, value);
+        }
+        cluster.send("PUT", NODES + name, node);
+    }
+
+    private void requirePrepared() throws IOException {
+        if (!operator().isPrepared()) {
+            throw new IOException(
+                    "FabEdge's operator still manages all edges: run 'selvedge"
+                            + " migrate prepare' first");
+        }
+    }
+
+    private JsonNode fabric() throws IOException {
+        return cluster.list(IntentKind.FABRIC, "").stream()
+                .filter(fabric -> fabric.path("spec").has("workloads"))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IOException(
+                                "Selvedge is not installed in this cluster: install"
+                                        + " its Helm chart"));
+    }
+
+    private FabEdgeOperator operator() throws IOException {
+        if (cluster.send("GET", deployment(), null) instanceof ObjectNode deployment) {
+            return new FabEdgeOperator(deployment);
+        }
+        throw new IOException(
+                ("Deployment fabedge-operator not found in namespace %s: specify"
+                                + " FabEdge's namespace with --namespace")
+                        .formatted(namespace));
+    }
+
+    private String deployment() {
+        return "/apis/apps/v1/namespaces/%s/deployments/fabedge-operator".formatted(namespace);
+    }
+
+    private SortedMap<String, FabEdgeTunnels> tunnels() throws IOException {
+        var all = new TreeMap<String, FabEdgeTunnels>();
+        for (var map : cluster.list("/api/v1/namespaces/%s/configmaps".formatted(namespace))) {
+            var tunnels = FabEdgeTunnels.fromConfigMap(map);
+            if (tunnels != null) {
+                all.put(tunnels.name(), tunnels);
+            }
+        }
+        return all;
+    }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.setup;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.LocalRoutes;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.disk.SecretDirectory;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.OfflineAuthority;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.kube.client.ClusterClient;
+import io.selvedge.node.install.HostInstallation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sets up this host as the first connector, the cloud node that reads the intent from Kubernetes.
+ *
+ * <p>The authority's keys are delivered in a Secret, which is deleted once they are on the local
+ * disk, so that Kubernetes retains no key of the fabric. An interrupted setup can be resumed by
+ * running it again.
+ *
+ * @param config the node's configuration file, which is written last; the enrollment directory is
+ *     created next to it
+ * @param state the parent directory for the authority's directory and the node's data
+ */
+public record FirstConnectorSetup(ClusterClient cluster, String node, Path config, Path state) {
+    private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
+    private static final List<String> FILES =
+            List.of(
+                    AuthorityDirectories.KEY_FILE,
+                    AuthorityDirectories.CA_KEY,
+                    AuthorityDirectories.CA_CERTIFICATE,
+                    AuthorityDirectories.TRUST_FILE,
+                    "root.pub");
+
+    /**
+     * Performs as much of the setup as currently possible. Returns a description of what the setup
+     * is waiting for, or null when it is complete.
+     */
+    public @Nullable String advance() throws IOException {
+        if (Files.exists(config)) {
+            return null;
+        }
+        var fabrics = cluster.list(IntentKind.FABRIC, "");
+        if (fabrics.isEmpty()) {
+            return "the Fabric resource, which the Helm chart creates";
+        }
+        if (!fabrics.getFirst().at("/spec/connectors/0/node").asText().equals(node)) {
+            return "'selvedge join' to be run in this pod: only the Fabric's first"
+                    + " connector enrolls automatically";
+        }
+        if (fabrics.getFirst().has("status")) {
+            // A reinitialized authority would know no edges, and no edge would trust its keys.
+            return ("%s and %s to be restored from a backup: this fabric has run before,"
+                            + " but this host has none of its state")
+                    .formatted(config.getParent(), state);
+        }
+        var directory = state.resolve("authority");
+        if (Files.notExists(directory)
+                && !installAuthority(directory, ClusterClient.name(fabrics.getFirst()))) {
+            return "the authority Secret: run 'kubectl -n selvedge create secret generic"
+                    + " authority --from-file=DIRECTORY'";
+        }
+        var enrollment = config.resolveSibling("enrolment");
+        if (Files.notExists(enrollment)) {
+            enroll(new AuthorityDirectory(directory), fabrics, enrollment);
+        }
+        cluster.send("DELETE", SECRETS + "/authority", null);
+        AtomicFile.write(
+                config,
+                """
+                selvedge.node {
+                  name = "%1$s", data-dir = "%2$s", enrolment = "%3$s"
+                  intent { kubernetes = in-cluster, state = "%4$s", registrations = "%4$s/registrations" }
+                  authority { journal = "h2:%4$s/journal", tokens.accepted = on }
+                }
+                """
+                        .formatted(node, state.resolve("node"), enrollment, directory));
+        return null;
+    }
+
+    /**
+     * Copies the authority's files from the Secret into the directory, and returns false if the
+     * Secret does not exist. An invalid Secret is not installed, so that it can be replaced.
+     */
+    private boolean installAuthority(Path directory, String fabric) throws IOException {
+        var secrets = cluster.list(SECRETS + "?fieldSelector=metadata.name%3Dauthority");
+        if (secrets.isEmpty()) {
+            return false;
+        }
+        var data = secrets.getFirst().path("data");
+        if (data.has("root.key") || !FILES.stream().allMatch(data::has)) {
+            throw invalidSecret(
+                    "must contain the directory created by 'selvedge enroll"
+                            + " authority', with the files "
+                            + String.join(", ", FILES));
+        }
+        var staged = SecretDirectory.begin(directory);
+        for (var file : FILES) {
+            AtomicFile.writeSecret(
+                    staged.stagingDir().resolve(file), data.path(file).binaryValue());
+        }
+        var secretFabric = new AuthorityDirectory(staged.stagingDir()).fabric();
+        if (!secretFabric.equals(fabric)) {
+            throw invalidSecret(
+                    "belongs to the fabric %s, but cluster.name is %s"
+                            .formatted(secretFabric, fabric));
+        }
+        staged.finish();
+        return true;
+    }
+
+    private static IOException invalidSecret(String problem) {
+        return new IOException(
+                "the Secret 'authority' " + problem + ": delete the Secret and create it again");
+    }
+
+    /**
+     * Enrolls this node, using only the objects that affect its own addresses. The authority reads
+     * the remaining objects once it is running.
+     */
+    private void enroll(AuthorityDirectory authority, List<ObjectNode> fabrics, Path enrollment)
+            throws IOException {
+        var objects = new ArrayList<>(fabrics);
+        objects.addAll(cluster.list(IntentKind.NODE, "?fieldSelector=metadata.name%3D" + node));
+        for (var kind : IntentKind.withoutServices()) {
+            if (!Set.of(IntentKind.FABRIC, IntentKind.NODE, IntentKind.COMMUNITY).contains(kind)) {
+                objects.addAll(cluster.list(kind, ""));
+            }
+        }
+        var manifests = Files.createTempDirectory("cluster");
+        try {
+            for (var object : objects) {
+                var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
+                var file = manifests.resolve(kind + "-" + ClusterClient.name(object) + ".json");
+                Files.writeString(file, object.toPrettyString());
+            }
+            var journal = JournalSettings.parse("h2", "", authority.path());
+            new NodeEnrollment(
+                            authority, manifests, new OfflineAuthority(journal, LocalRoutes.read()))
+                    .enroll(new TreeMap<>(Map.of(node, enrollment)));
+        } finally {
+            HostInstallation.delete(manifests);
+        }
+    }
+}

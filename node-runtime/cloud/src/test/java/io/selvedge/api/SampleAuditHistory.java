@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.api;
+
+import io.selvedge.actors.audit.AuditEvent;
+import io.selvedge.actors.audit.AuditFact;
+import io.selvedge.actors.audit.AuditTrail;
+import io.selvedge.actors.audit.FactChange;
+import io.selvedge.actors.audit.HistoryEntry;
+import io.selvedge.actors.audit.MemoryAuditTrail;
+import io.selvedge.actors.audit.TunnelHealth;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.model.Cause;
+import io.selvedge.model.Hlc;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small audit history for tests, with two nodes and a tunnel between them that is planned and
+ * then established a minute later. Also provides canned replies to diagnostic requests.
+ */
+public final class SampleAuditHistory {
+    public static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
+    public static final Instant END = START.plusSeconds(600);
+    private static final Cause CAUSE =
+            new Cause("planned", List.of("Community beijing/community:line@1.3"));
+
+    private final MemoryAuditTrail trail = new MemoryAuditTrail();
+
+    public SampleAuditHistory() {
+        trail.record(
+                List.of(
+                        fabric(),
+                        node(1, "plant-a"),
+                        node(2, "plant-b"),
+                        named(EntityKind.COMMUNITY, "line", new AuditFact.OfCommunity(members())),
+                        named(
+                                EntityKind.SERVICE,
+                                "shop/till",
+                                new AuditFact.OfService(
+                                        List.of("10.96.7.7"), List.of("TCP 80"), 2)),
+                        tunnel(1, 60, TunnelHealth.PLANNED, "planned", "the tunnel is planned"),
+                        tunnel(
+                                2,
+                                120,
+                                TunnelHealth.ESTABLISHED,
+                                "established",
+                                "the tunnel is up: direct")));
+    }
+
+    /**
+     * Returns a live status in which edge1 was last seen a minute before {@link #END} and one
+     * manifest is invalid.
+     */
+    public static LiveStatus liveStatus() {
+        return new LiveStatus(
+                Map.of("edge1", END.minusSeconds(60)),
+                List.of("a.yaml:1:1: is wrong; fix it"),
+                "5e1f0c3a9b7d2e46");
+    }
+
+    /**
+     * Returns a canned node reply to a diagnostic request. The path between edge1 and edge2 is
+     * broken, and edge3 is unresponsive.
+     */
+    public static String diagnosticsReply(DiagnosticsRequest request) {
+        return switch (request) {
+            case DiagnosticsRequest.Explain(var from, var to, _) -> explainReply(from, to);
+            case DiagnosticsRequest.Checks _ ->
+                    """
+                    {"status":200,"body":{"nodes":[
+                    {"node":"edge1","current":true,"health":"healthy","healthy":2,"tunnels":2,
+                    "unresponsive":[],"errors":[],"warnings":["edge3 is reached by the relay"],"problem":null},
+                    {"node":"edge2","current":false,"health":"degraded","healthy":1,"tunnels":2,
+                    "dropped":4711,"unresponsive":["edge3"],"errors":["cni: no such folder"],"warnings":[],"problem":null},
+                    {"node":"edge3","current":false,"health":"unknown","healthy":0,"tunnels":0,
+                    "unresponsive":[],"errors":[],"warnings":[],"problem":"edge3 does not answer"}],
+                    "communities":{"line-1":["edge1","edge2"]}}}
+                    """;
+            case DiagnosticsRequest.Service _ ->
+"""
+{"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
+ "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
+ "address":"10.244.2.7:8080","verdict":"chosen","why":"by a tunnel, within 4 ms","since":""}]}]}}
+""";
+            case DiagnosticsRequest.Resolve _ ->
+"""
+{"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
+ "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
+ "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; of this site"}]}}
+""";
+            case DiagnosticsRequest.Convergence(var change) -> convergenceReply(change != null);
+            default ->
+                    """
+                    {"status":200,"body":{"from":"edge1","to":"edge2","address":"10.244.2.254",
+                    "milliseconds":[12.5,-1.0,17.5]}}
+                    """;
+        };
+    }
+
+    /**
+     * Returns a convergence reply in which edge1 has applied the change and edge2 is unresponsive.
+     * The percentiles are histogram bucket bounds.
+     */
+    private static String convergenceReply(boolean forOneChange) {
+        var appliedNode =
+                """
+                {"node":"edge1","site":"plant-a","state":"healthy","desired":"5e1f0c3a9b7d2e46",
+                "healthy":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
+                "toKernelSeconds":0.3125,"toHealthySeconds":2.5,"why":null},
+                """;
+        return """
+        {"status":200,"body":{"change":{"id":"5e1f0c3a9b7d2e46","at":"2026-11-22T10:01:00Z",
+        "nodes":2,"healthy":1},
+        "sites":[{"site":"plant-a","nodes":1,"healthy":1,"unresponsive":0,
+        "toKernel":{"changes":14,"p50Seconds":0.25,"p99Seconds":5.0},
+        "toHealthy":{"changes":14,"p50Seconds":1.0,"p99Seconds":null}},
+        {"site":"plant-b","nodes":1,"healthy":0,"unresponsive":1,
+        "toKernel":{"changes":0,"p50Seconds":null,"p99Seconds":null},
+        "toHealthy":{"changes":0,"p50Seconds":null,"p99Seconds":null}}],
+        "nodes":[%s{"node":"edge2","site":"plant-b","state":"unknown","desired":"5e1f0c3a9b7d2e46",
+        "healthy":null,"since":null,"toKernelSeconds":null,"toHealthySeconds":null,
+        "why":"edge2 does not answer"}]}}
+        """
+                .formatted(forOneChange ? appliedNode : "");
+    }
+
+    private static String explainReply(String from, String to) {
+        if (to.equals("edge3")) {
+            return """
+            {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/3"],
+            "broken":null,"paths":[{"from":"%1$s","to":"%2$s","links":[],"problem":null},
+            {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
+            """
+                    .formatted(from, to);
+        }
+        var link =
+                "\"link\":\"path\",\"state\":\"broken\",\"message\":\"none for 12 s\","
+                        + "\"records\":[],\"fix\":\"see that it runs\"";
+        return """
+        {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/2"],
+        "broken":{"from":"%1$s","to":"%2$s",%3$s},
+        "paths":[{"from":"%1$s","to":"%2$s","links":[{%3$s}],"problem":null},
+        {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
+        """
+                .formatted(from, to, link);
+    }
+
+    public AuditTrail trail() {
+        return trail;
+    }
+
+    /** Records the loss of the tunnel. */
+    public void loseTunnel() {
+        trail.record(List.of(tunnel(3, 180, TunnelHealth.LOST, "lost", "the tunnel has no path")));
+    }
+
+    private static List<String> members() {
+        return List.of("beijing/uid-1", "beijing/uid-2");
+    }
+
+    private static AuditEvent fabric() {
+        var fact =
+                new AuditFact.OfFabric(
+                        "beijing",
+                        List.of("10.244.0.0/16"),
+                        List.of("10.96.0.0/16"),
+                        List.of("cloud1"));
+        return named(EntityKind.CLUSTER, "beijing", fact);
+    }
+
+    private static AuditEvent node(int number, String site) {
+        var name = "edge" + number;
+        var fact =
+                new AuditFact.OfNode(
+                        name, List.of("edge"), site, "", "", List.of("line"), List.of());
+        return auditEvent(
+                new EntityId(EntityKind.NODE, "beijing/uid-" + number),
+                1,
+                0,
+                null,
+                "declared",
+                name + " is wanted",
+                new FactChange("desired", fact),
+                name);
+    }
+
+    private static AuditEvent named(EntityKind kind, String id, AuditFact fact) {
+        return auditEvent(
+                new EntityId(kind, id),
+                1,
+                0,
+                null,
+                "declared",
+                "it is wanted",
+                new FactChange("desired", fact),
+                null);
+    }
+
+    private static AuditEvent tunnel(
+            long sequence, long second, TunnelHealth health, String event, String description) {
+        var reporter = "beijing/uid-1";
+        return auditEvent(
+                new EntityId(EntityKind.TUNNEL, "beijing/uid-1|beijing/uid-2"),
+                sequence,
+                second,
+                reporter,
+                event,
+                description,
+                new FactChange(reporter, new AuditFact.TunnelEnd(reporter, health, description)),
+                null);
+    }
+
+    private static AuditEvent auditEvent(
+            EntityId entity,
+            long sequence,
+            long second,
+            @Nullable String reporter,
+            String event,
+            String description,
+            FactChange change,
+            @Nullable String name) {
+        var at = START.plusSeconds(second);
+        var entry =
+                new HistoryEntry(
+                        entity,
+                        sequence,
+                        event,
+                        description,
+                        new Hlc(at.toEpochMilli(), 0),
+                        reporter == null ? null : at,
+                        at.plusSeconds(1),
+                        reporter,
+                        reporter == null ? null : CAUSE,
+                        "{\"event\":\"" + event + "\"}");
+        return new AuditEvent(entry, List.of(change), name);
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.intent.directory.DirectorySnapshot;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Checks that deleting an object leaves the rest of its manifest file unchanged. */
+class ManifestRemovalTest {
+    private static final String COMMUNITIES =
+            """
+            # Ours.
+            apiVersion: fabedge.io/v1alpha1
+            kind: Community
+            metadata: { name: a }   # the first
+            spec: { members: [beijing.x] }
+            ---
+            # Of another.
+            apiVersion: fabedge.io/v1alpha1
+            kind: Community
+            metadata:
+              name: "b"
+            spec: { members: [beijing.x] }
+            --- # and the last
+            {apiVersion: fabedge.io/v1alpha1, kind: Community,
+             metadata: {name: c}, spec: {members: [beijing.x]}}
+            """;
+
+    @Test
+    void removesOnlyTheDocumentOfTheObject() {
+        int second = COMMUNITIES.indexOf("---\n");
+        int third = COMMUNITIES.indexOf("--- #");
+        assertThat(remainingText("community/a", COMMUNITIES))
+                .isEqualTo(COMMUNITIES.substring(second));
+        assertThat(remainingText("Communities/b", COMMUNITIES))
+                .isEqualTo(COMMUNITIES.substring(0, second) + COMMUNITIES.substring(third));
+        assertThat(remainingText("community/c", COMMUNITIES))
+                .isEqualTo(COMMUNITIES.substring(0, third));
+    }
+
+    @Test
+    void removesOnlyOneOfTwoObjectsWithSameName() {
+        int second = COMMUNITIES.indexOf("---\n");
+        var twice = COMMUNITIES.substring(0, second) + "---\n" + COMMUNITIES;
+        assertThat(remainingText("community/a", twice)).isEqualTo("---\n" + COMMUNITIES);
+    }
+
+    @Test
+    void deletesFileWithItsLastObject() {
+        var text = COMMUNITIES.substring(0, COMMUNITIES.indexOf("---\n"));
+        assertThat(ManifestRemoval.of("community/a", snapshot(text)).removed())
+                .containsExactly("a.yaml");
+        assertThat(ManifestRemoval.of("elsewhere/a.yaml", snapshot(text)).removed())
+                .containsExactly("a.yaml");
+    }
+
+    @Test
+    void rejectsObjectThatIsMissingOrInInlineList() {
+        var list =
+                """
+                apiVersion: v1
+                kind: List
+                items: [
+                  { apiVersion: v1, kind: Node, metadata: { name: a } },
+                  { apiVersion: v1, kind: Node, metadata: { name: b } } ]
+                """;
+        assertThatThrownBy(() -> ManifestRemoval.of("node/b", snapshot(list)))
+                .hasMessage(
+                        "Node b shares its document with others: take it out of a.yaml, line 5, and apply"
+                                + " that");
+        assertThatThrownBy(() -> ManifestRemoval.of("node/c", snapshot(list)))
+                .hasMessageContaining("no file declares the Node c");
+        assertThatThrownBy(() -> ManifestRemoval.of("b.yaml", snapshot(list)))
+                .hasMessageContaining("reads no file b.yaml, but a.yaml");
+    }
+
+    @Test
+    void removesAllObjectsListedInGivenFile() {
+        int second = COMMUNITIES.indexOf("---\n");
+
+        assertThat(
+                        ManifestRemoval.ofAll(
+                                        snapshot(COMMUNITIES.substring(second)),
+                                        snapshot(COMMUNITIES))
+                                .put()
+                                .get("a.yaml"))
+                .asString(UTF_8)
+                .isEqualTo(COMMUNITIES.substring(0, second));
+        assertThat(ManifestRemoval.ofAll(snapshot(COMMUNITIES), snapshot(COMMUNITIES)).removed())
+                .containsExactly("a.yaml");
+        assertThatThrownBy(() ->
+                        ManifestRemoval.ofAll(
+                                snapshot(COMMUNITIES), snapshot(COMMUNITIES.substring(second))))
+                .hasMessageContaining("no file declares the Community a");
+        assertThatThrownBy(() ->
+                        ManifestRemoval.ofAll(
+                                snapshot(COMMUNITIES + "---\n{"), snapshot(COMMUNITIES)))
+                .hasMessageContaining("nothing was deleted: a.yaml:");
+    }
+
+    @Test
+    void rejectsRemovalByAmbiguousName() {
+        assertThatThrownBy(() ->
+                        ManifestRemoval.ofAll(
+                                snapshot(COMMUNITIES.replace("fabedge.io", "example.org")),
+                                snapshot(COMMUNITIES)))
+                .hasMessageContainingAll("nothing was deleted", "apiVersion");
+        assertThatThrownBy(() ->
+                        ManifestRemoval.ofAll(
+                                snapshot(COMMUNITIES),
+                                snapshot(COMMUNITIES + "---\n" + COMMUNITIES)))
+                .hasMessageContaining("Community a is declared once more");
+    }
+
+    @Test
+    void removesInvalidObject() {
+        var wrong = COMMUNITIES.replace("{members: [beijing.x]}", "{members: 7}");
+
+        assertThat(remainingText("community/c", wrong))
+                .isEqualTo(COMMUNITIES.substring(0, COMMUNITIES.indexOf("--- #")));
+    }
+
+    private static String remainingText(String what, String text) {
+        var put = ManifestRemoval.of(what, snapshot(text)).put();
+        return new String(Objects.requireNonNull(put.get("a.yaml")), UTF_8);
+    }
+
+    private static DirectorySnapshot.Whole snapshot(String text) {
+        var files = new TreeMap<String, byte[]>();
+        files.put("a.yaml", text.getBytes(UTF_8));
+        return new DirectorySnapshot.Whole(files, new TreeSet<>());
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordKey;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.RecordKeys;
+import io.selvedge.pki.TlsIdentity;
+import io.selvedge.replication.record.ProofOfPossession;
+import io.selvedge.replication.record.RecordSigner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+
+/** Generates keys, registrations and TLS stores for tests. */
+final class KeyFixtures {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private KeyFixtures() {}
+
+    static RecordSigner signer() {
+        var keys = RecordKeys.generate(RANDOM);
+        return new RecordSigner(keys.privateKey(), keys.recordKey());
+    }
+
+    static void writeNewKey(Path file) throws IOException {
+        AtomicFile.writeSecret(file, RecordKeys.generate(RANDOM).toPem());
+    }
+
+    /** Registers new keys for a node, with a proof of possession for the given authority. */
+    static void register(Path directory, String node, RecordKey authority) throws IOException {
+        var own = signer();
+        var ike = IkeKeys.generate(RANDOM);
+        var proof = ProofOfPossession.prove(own, ike.ikeKey(), ike.privateKey(), authority);
+        Files.writeString(
+                directory.resolve(node + ".properties"),
+                "record-key=%s\nike-key=%s\npossession=%s\n"
+                        .formatted(own.key().hex(), ike.ikeKey(), proof.hex()));
+    }
+
+    static void register(Path directory, String node) throws IOException {
+        Files.writeString(
+                directory.resolve(node + ".properties"),
+                "record-key=%s\nike-key=%s\n"
+                        .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
+    }
+
+    /** Writes TLS stores with new keys for a node into an existing directory. */
+    static TlsStores stores(CertificateAuthority issuer, IpAddress node, Path directory)
+            throws IOException {
+        var random = new SecureRandom();
+        var keys = IkeKeys.generate(random);
+        var certificate =
+                issuer.issue(
+                        new CertificateAuthority.Holder("test", "node", node),
+                        keys.ikeKey(),
+                        Instant.now(),
+                        random);
+        return TlsStores.write(
+                directory,
+                new TlsIdentity(keys.privateKey(), certificate, issuer.certificate()),
+                random);
+    }
+}

@@ -1,0 +1,492 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.join.EnrollmentDirectory;
+import io.selvedge.join.Invitation;
+import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.JoinRequest;
+import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.pki.CertificateRequest;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests hosts joining the fabric with invitations, over real TLS on the loopback interface. */
+class InvitationJoinTest {
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+    private final AtomicInteger failures = new AtomicInteger();
+
+    @TempDir private Path temp;
+    private NodeEnrollment enrollment;
+    private JoinListener listener;
+
+    @BeforeEach
+    void startListener() throws IOException {
+        var random = new SecureRandom();
+        var root = RootKeyDirectory.create(temp.resolve("root"), random);
+        var authority =
+                AuthorityDirectory.create(
+                        temp.resolve("authority"), root.signer(), "beijing", random);
+        Files.createDirectory(temp.resolve("intent"));
+        for (var name : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
+            Files.copy(
+                    Path.of("../../examples/demo").resolve(name),
+                    temp.resolve("intent").resolve(name));
+        }
+        var journal = JournalSettings.parse("h2", "", authority.path());
+        var offline = new OfflineAuthority(journal, new TreeSet<>());
+        enrollment =
+                new NodeEnrollment(
+                        authority,
+                        temp.resolve("intent"),
+                        (directories, decided) -> {
+                            if (failures.getAndDecrement() > 0) {
+                                throw new IOException("injected failure: try again");
+                            }
+                            return offline.await(directories, decided);
+                        });
+        var directories = new TreeMap<String, Path>();
+        directories.put("cloud1", temp.resolve("cloud1"));
+        directories.put("edge4", temp.resolve("edge4"));
+        enrollment.enroll(directories);
+        listener = listen("cloud1");
+    }
+
+    @AfterEach
+    void stopListener() throws IOException {
+        listener.close();
+    }
+
+    @Test
+    void renewsInvitationsOfPendingNodesButNotRevokedNodes() throws Exception {
+        var manual = invite("edge2");
+        var issuer =
+                new InvitationIssuer(
+                        enrollment,
+                        manual.addresses(),
+                        Identity.load(temp.resolve("cloud1")).grant().ikeKey());
+        var edges = List.of("edge1", "edge2", "edge4");
+        var first = issuer.ensureInvited(edges, Instant.now());
+        assertThat(first).map(Invitation::node).containsExactly("edge1");
+        assertThat(issuer.ensureInvited(edges, Instant.now().plus(HOUR.dividedBy(2))))
+                .isEqualTo(first);
+        join(manual, "edge2");
+
+        var next = issuer.ensureInvited(edges, first.getFirst().expiresAt());
+        assertThatThrownBy(() -> join(first.getFirst(), "late"))
+                .isInstanceOf(JoinRejectedException.class);
+        join(next.getFirst(), "edge1");
+        assertThat(issuer.ensureInvited(edges, Instant.now())).isEmpty();
+
+        enrollment.revoke("edge1");
+        assertThat(issuer.ensureInvited(edges, Instant.now())).isEmpty();
+        issuer.readmit("edge1", Instant.now());
+        join(issuer.ensureInvited(edges, Instant.now()).getFirst(), "readmitted");
+    }
+
+    @Test
+    void hostJoinsAndLoadsIdentityFromItsDirectory() throws Exception {
+        var invitation = invite("edge1");
+
+        var grant = join(invitation, "edge1");
+
+        var identity = Identity.load(temp.resolve("edge1"));
+        assertThat(identity.grant()).isEqualTo(grant);
+        assertThat(grant.name()).isEqualTo("edge1");
+        assertThat(grant.possession().size())
+                .as("the grant proves possession of both keys")
+                .isPositive();
+        assertThat(identity.root()).isEqualTo(invitation.root());
+        var certificate = handshake(temp.resolve("edge1"), temp.resolve("cloud1"));
+        assertThat(certificate.getSubjectAlternativeNames())
+                .extracting(name -> String.valueOf(name.get(1)))
+                .contains("edge1", grant.fabricAddress().toString());
+        assertThat(invitationState("edge1").hasJoined()).isTrue();
+        assertThat(invitationState("edge1").text()).doesNotContain(secret(invitation));
+        var same = new InvitationJoin(invitation, temp.resolve("edge1"));
+        assertThat(same.isJoined()).isTrue();
+        var later = new InvitationJoin(invite("edge2"), temp.resolve("edge1"));
+        assertThat(later.isJoined()).as("fulfilled by a different invitation").isFalse();
+        same.complete();
+        assertThat(same.isJoined()).isFalse();
+        try (var files = Files.list(temp.resolve("edge1"))) {
+            assertThat(files.map(file -> file.getFileName().toString()))
+                    .containsExactlyInAnyOrder(
+                            "record.key",
+                            "ike.key",
+                            "node.p12",
+                            "ca.p12",
+                            "store.password",
+                            "root.pub",
+                            "records");
+        }
+    }
+
+    @Test
+    void invitationAdmitsOnlyOneOfConcurrentHosts() throws IOException {
+        var invitation = invite("edge1");
+
+        var joined = new ConcurrentLinkedQueue<String>();
+        try (var hosts = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var directory : List.of("one", "two", "three")) {
+                hosts.execute(() -> joined.add(tryJoin(invitation, directory)));
+            }
+        }
+
+        assertThat(joined).containsOnlyOnce("joined");
+        assertThat(joined)
+                .filteredOn(outcome -> !outcome.equals("joined"))
+                .hasSize(2)
+                .allMatch(outcome -> outcome.contains("was used already"));
+    }
+
+    @Test
+    void rejectsExpiredReplacedOrMismatchedInvitation() throws IOException {
+        var invitation = invite("edge1");
+
+        assertThatThrownBy(() -> join(of(invitation, "edge2", invitation.secret()), "other-name"))
+                .isInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining("no invitation of edge2 has this secret");
+        assertThatThrownBy(
+                        () -> join(of(invitation, "edge1", Bytes.of(new byte[16])), "other-secret"))
+                .isInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining("no invitation of edge1 has this secret");
+        invite("edge1");
+        assertThatThrownBy(() -> join(invitation, "replaced"))
+                .isInstanceOf(JoinRejectedException.class);
+        var late = invite("edge2");
+        now.set(now.get().plus(HOUR));
+        assertThatThrownBy(() -> join(late, "late"))
+                .isInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining("ended at")
+                .hasMessageContaining("selvedge invite edge2");
+        assertThat(enrollment.authority().registrations().resolve("edge1.properties"))
+                .doesNotExist();
+    }
+
+    @Test
+    void reportsUnsetClockOfJoiningHost() throws IOException {
+        var invitation = invite("edge1");
+        var early = InstantSource.fixed(Instant.EPOCH);
+        assertThatThrownBy(
+                        () -> new InvitationJoin(invitation, temp.resolve("edge1"), early).join())
+                .hasMessageContaining("set the clock");
+
+        assertThat(join(invitation, "edge1").name()).isEqualTo("edge1");
+    }
+
+    @Test
+    void rejectsUndeclaredNodeButKeepsItsInvitation() throws IOException {
+        var invitation = invite("edge1");
+        var nodes = temp.resolve("intent/nodes.yaml");
+        var text = Files.readString(nodes);
+        Files.writeString(nodes, text.replace("name: edge1\n", "name: edge8\n"));
+        assertThatThrownBy(() -> join(invitation, "edge1"))
+                .hasMessageContaining("declares no node edge1")
+                .hasMessageContaining("add the node");
+
+        Files.writeString(nodes, text);
+
+        assertThat(join(invitation, "edge1").name()).isEqualTo("edge1");
+    }
+
+    /**
+     * Every node has a certificate from the fabric's CA, so the CA alone must not suffice to
+     * receive the secret.
+     */
+    @Test
+    void doesNotSendSecretToAnotherFabricNode() throws IOException {
+        var invitation = invite("edge1");
+        listener.close();
+        listener = listen("edge4");
+
+        assertThatThrownBy(() -> join(at(invitation, listener.port()), "edge1"))
+                .isInstanceOf(ConnectException.class)
+                .hasMessageContaining("another server answers");
+
+        assertThat(invitationState("edge1").usedBy()).isNull();
+        assertThat(temp.resolve("edge1")).doesNotExist();
+    }
+
+    @Test
+    void keepsSameKeyWhenRetryingAfterCrash() throws IOException {
+        var invitation = invite("edge1");
+        failures.set(1);
+        assertThatThrownBy(() -> join(invitation, "edge1")).hasMessageContaining("try again");
+        var key = Objects.requireNonNull(invitationState("edge1").usedBy());
+        listener.close();
+        listener = listen("cloud1");
+
+        join(at(invitation, listener.port()), "edge1");
+
+        assertThat(Identity.load(temp.resolve("edge1")).signer().key()).isEqualTo(key);
+    }
+
+    /** A host must be able to retry when the response is lost. */
+    @Test
+    void repeatedRequestGetsSameResponse() throws IOException {
+        var invitation = invite("edge1");
+        var node = EnrollmentDirectory.prepare(temp.resolve("edge1"), new SecureRandom());
+        var registrar = new JoinRegistrar(enrollment, now::get);
+
+        var answer = registrar.admit(request(invitation, node, node)).text();
+
+        assertThat(registrar.admit(request(invitation, node, node)).text()).isEqualTo(answer);
+    }
+
+    @Test
+    void keepsInvitationUnusedWhenKeyProofIsInvalid() throws IOException {
+        var invitation = invite("edge1");
+        var node = EnrollmentDirectory.prepare(temp.resolve("edge1"), new SecureRandom());
+        var other = EnrollmentDirectory.prepare(temp.resolve("other"), new SecureRandom());
+
+        assertThatThrownBy(() ->
+                        new JoinRegistrar(enrollment, now::get)
+                                .admit(request(invitation, node, other)))
+                .hasMessageContaining("does not prove");
+
+        assertThat(invitationState("edge1").usedBy()).isNull();
+    }
+
+    private static JoinRequest request(
+            Invitation invitation, EnrollmentDirectory node, EnrollmentDirectory ike) {
+        return new JoinRequest(
+                invitation.node(),
+                invitation.secret(),
+                node.record().recordKey(),
+                CertificateRequest.make(invitation.fabric(), invitation.node(), ike.ike()),
+                node.provePossession(invitation.authority()));
+    }
+
+    @Test
+    void invitesOnlyDeclaredNodesWithoutKeys() throws IOException {
+        assertThatThrownBy(() -> invite("edge77")).hasMessageContaining("declares no node edge77");
+        assertThatThrownBy(() -> invite("edge4")).hasMessageContaining("selvedge revoke edge4");
+        assertThatThrownBy(() -> issuer().invite("edge1", Duration.ofDays(31), now.get()))
+                .hasMessageContaining("30 days at most");
+        assertThat(enrollment.authority().invitations().all()).isEmpty();
+    }
+
+    @Test
+    void excludesRevokedNodeUntilItRejoinsWithNewKeys() throws IOException {
+        var before = Identity.load(temp.resolve("edge4"));
+
+        assertThat(enrollment.revoke("edge4")).isEqualTo(before.signer().key());
+
+        var published = published();
+        var view = view(published);
+        assertThat(view.isRevoked(before.signer().key())).isTrue();
+        assertThat(view.grants().values()).noneMatch(one -> one.payload().name().equals("edge4"));
+        assertThat(stage("edge4", published)).isEqualTo(ListedNode.Stage.REVOKED);
+        assertThat(enrollment.revoke("edge4")).as("revoking a second time").isNull();
+
+        var grant = join(invite("edge4"), "again");
+
+        assertThat(grant.recordKey()).isNotEqualTo(before.signer().key());
+        assertThat(grant.fabricAddress()).isEqualTo(before.grant().fabricAddress());
+        assertThat(grant.podCidrs()).isEqualTo(before.grant().podCidrs());
+        assertThat(grant.communities()).isEqualTo(before.grant().communities());
+        assertThat(stage("edge4", published())).isEqualTo(ListedNode.Stage.GRANTED);
+    }
+
+    /** New keys must not replace a revocation that has not been published yet. */
+    @Test
+    void rejectsRejoinUntilRevocationIsPublished() throws IOException {
+        failures.set(1);
+        assertThatThrownBy(() -> enrollment.revoke("edge4")).hasMessageContaining("try again");
+
+        assertThatThrownBy(() -> join(invite("edge4"), "again"))
+                .hasMessageContaining("has not said yet", "selvedge revoke edge4");
+
+        assertThat(enrollment.revoke("edge4")).isNotNull();
+        assertThat(join(invite("edge4"), "later").name()).isEqualTo("edge4");
+    }
+
+    @Test
+    void rateLimitsWrongSecrets() throws IOException {
+        var wrong = of(invite("edge1"), "edge1", Bytes.of(new byte[16]));
+        for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
+            assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
+        }
+        assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("wait a minute");
+        now.set(now.get().plus(Duration.ofMinutes(1)));
+        assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
+    }
+
+    @Test
+    void allowsOnlyOneListenerAtATime() throws IOException {
+        assertThat(open("cloud1")).isNull();
+    }
+
+    private JoinListener listen(String node) throws IOException {
+        return Objects.requireNonNull(open(node));
+    }
+
+    private @Nullable JoinListener open(String node) throws IOException {
+        return JoinListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                TlsContexts.of(TlsStores.in(temp.resolve(node))),
+                enrollment,
+                TokenAdmission.NONE,
+                now::get);
+    }
+
+    private InvitationIssuer issuer() throws IOException {
+        return new InvitationIssuer(
+                enrollment,
+                List.of("127.0.0.1:" + listener.port()),
+                Identity.load(temp.resolve("cloud1")).grant().ikeKey());
+    }
+
+    /** Creates an invitation and parses it from its token, as the invited host does. */
+    private Invitation invite(String node) throws IOException {
+        return Invitation.parse(issuer().invite(node, HOUR, now.get()).token());
+    }
+
+    private NodeGrant join(Invitation invitation, String directory) throws IOException {
+        return new InvitationJoin(invitation, temp.resolve(directory)).join();
+    }
+
+    private String tryJoin(Invitation invitation, String directory) {
+        try {
+            join(invitation, directory);
+            return "joined";
+        } catch (IOException failure) {
+            return String.valueOf(failure.getMessage());
+        }
+    }
+
+    private InvitationState invitationState(String node) throws IOException {
+        return enrollment.authority().invitations().of(node).orElseThrow();
+    }
+
+    private static Invitation of(Invitation from, String node, Bytes secret) {
+        return new Invitation(
+                node,
+                from.fabric(),
+                from.addresses(),
+                from.serverFingerprint(),
+                from.expiresAt(),
+                from.root(),
+                from.authority(),
+                from.ca(),
+                secret);
+    }
+
+    private static Invitation at(Invitation from, int port) {
+        return new Invitation(
+                from.node(),
+                from.fabric(),
+                List.of("127.0.0.1:" + port),
+                from.serverFingerprint(),
+                from.expiresAt(),
+                from.root(),
+                from.authority(),
+                from.ca(),
+                from.secret());
+    }
+
+    private static String secret(Invitation invitation) {
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(invitation.secret().toArray());
+    }
+
+    private List<SignedRecord> published() throws IOException {
+        var journal = JournalSettings.parse("h2", "", enrollment.authority().path());
+        var all =
+                new ArrayList<>(
+                        new OfflineAuthority(journal, new TreeSet<>())
+                                .await(
+                                        enrollment.authority().with(enrollment.manifests()),
+                                        _ -> true)
+                                .records());
+        all.add(enrollment.authority().trust());
+        return all;
+    }
+
+    private View view(List<SignedRecord> published) throws IOException {
+        return View.of(
+                published.stream().flatMap(record -> record.decode().stream()).toList(),
+                enrollment.authority().root());
+    }
+
+    private ListedNode.Stage stage(String node, List<SignedRecord> records) throws IOException {
+        return NodeInventory.read(enrollment, records, now.get()).nodes().stream()
+                .filter(each -> each.name().equals(node))
+                .findFirst()
+                .orElseThrow()
+                .stage();
+    }
+
+    /**
+     * Performs a mutual TLS handshake, as Akka cluster nodes do, and returns the client's
+     * certificate.
+     */
+    static X509Certificate handshake(Path client, Path server) throws Exception {
+        var factory = TlsContexts.of(TlsStores.in(server)).getServerSocketFactory();
+        try (var serverSocket = (SSLServerSocket) factory.createServerSocket(0)) {
+            serverSocket.setNeedClientAuth(true);
+            var clientCertificate =
+                    CompletableFuture.supplyAsync(() -> {
+                        try (var socket = (SSLSocket) serverSocket.accept()) {
+                            socket.startHandshake();
+                            return (X509Certificate) socket.getSession().getPeerCertificates()[0];
+                        } catch (IOException failure) {
+                            throw new UncheckedIOException(failure);
+                        }
+                    });
+            var clientFactory = TlsContexts.of(TlsStores.in(client)).getSocketFactory();
+            try (var socket =
+                    (SSLSocket)
+                            clientFactory.createSocket(
+                                    InetAddress.getLoopbackAddress(),
+                                    serverSocket.getLocalPort())) {
+                socket.startHandshake();
+                return clientCertificate.join();
+            }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.status;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.intent.manifest.SampleManifests;
+import io.selvedge.kube.status.NodePollResult.NodeReport;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+/**
+ * A fake Kubernetes cluster with scripted node reports, for status tests. It declares the connector
+ * node0 and the edges node1 to node3, all members of the Community line-1. Every node reports
+ * healthy tunnels unless a test changes its report.
+ */
+final class FakeReportingFabric {
+    private final SortedMap<String, NodeReport> nodes = new TreeMap<>();
+    private final Map<String, DeclaredObjects.Snapshot> objects = new TreeMap<>();
+    private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
+
+    FakeReportingFabric() {
+        add("fabrics/beijing", SampleManifests.fabricOf(-1));
+        for (int i = 0; i < 4; i++) {
+            var all = SampleManifests.fabricOf(i);
+            add("nodes/node" + i, all.substring(all.lastIndexOf("---")));
+            report("node" + i, 3);
+        }
+        declareMembers("beijing.connector", "beijing.node1", "beijing.node2", "beijing.node3");
+    }
+
+    /** Adds an object in parsed form without line numbers, as an API server provides it. */
+    @SuppressWarnings("unchecked") // all manifests in these tests are maps
+    void add(String path, String manifest) {
+        var yaml = new Load(LoadSettings.builder().build());
+        objects.put(
+                path, ManifestReader.read(path, (Map<String, ?>) yaml.loadFromString(manifest)));
+    }
+
+    void declareMembers(String... members) {
+        add(
+                "communities/line-1",
+                """
+                apiVersion: fabedge.io/v1alpha1
+                kind: Community
+                metadata: { name: line-1 }
+                spec: { members: [%s] }
+                """
+                        .formatted(String.join(", ", members)));
+    }
+
+    void setPropagatedMembers(String... members) {
+        propagatedMembers = Set.of(members);
+    }
+
+    /** Sets a node's report: its number of peers, and the peers that do not respond to it. */
+    void report(String node, int peers, String... unresponsivePeers) {
+        nodes.put(
+                node,
+                new NodeReport(
+                        true,
+                        true,
+                        peers - unresponsivePeers.length,
+                        new TreeSet<>(List.of(unresponsivePeers)),
+                        true));
+    }
+
+    void makeUnresponsive(String node) {
+        nodes.put(node, new NodeReport(false, false, 0, Set.of(), true));
+    }
+
+    void removeReport(String node) {
+        nodes.remove(node);
+    }
+
+    /**
+     * Returns the declarations of the object at the path, or an empty result if the object does not
+     * exist.
+     */
+    DeclaredObjects.Snapshot declaredBy(String path) {
+        return objects.getOrDefault(path, new DeclaredObjects.Snapshot(List.of(), List.of()));
+    }
+
+    DeclaredObjects.Snapshot declared() {
+        return new DeclaredObjects.Snapshot(
+                objects.values().stream().flatMap(each -> each.declarations().stream()).toList(),
+                objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
+    }
+
+    IntentResult assemble() {
+        return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
+    }
+
+    ClusterIntent desired() {
+        return ClusterIntent.of(declared(), assemble());
+    }
+
+    StatusCalculator calculator() {
+        return new StatusCalculator(
+                desired(),
+                objects.keySet(),
+                new NodePollResult(nodes, new HashMap<>(Map.of("line-1", propagatedMembers))));
+    }
+
+    /**
+     * Returns the computed status conditions of the object at the path, such as {@code
+     * nodes/node1}.
+     */
+    SortedMap<ConditionType, StatusCondition> conditions(String path) {
+        return calculator().of(object(path, Map.of()));
+    }
+
+    StatusCondition readyCondition(String path) {
+        var condition = conditions(path).get(ConditionType.READY);
+        if (condition == null) {
+            throw new AssertionError("no Ready condition for " + path);
+        }
+        return condition;
+    }
+
+    /**
+     * Returns the object at the path as an API server provides it.
+     *
+     * @param status the object's current status, or null if it has none
+     */
+    ObservedObject object(String path, @Nullable Map<String, Object> status) {
+        var plural = path.substring(0, path.indexOf('/'));
+        var kind =
+                Stream.of(IntentKind.values())
+                        .filter(each -> each.plural().equals(plural))
+                        .findFirst()
+                        .orElseThrow();
+        var object = new GenericKubernetesResource();
+        object.setMetadata(
+                new ObjectMetaBuilder()
+                        .withName(path.substring(plural.length() + 1))
+                        .withUid("uid of " + path)
+                        .withGeneration(plural.equals("nodes") ? null : 7L)
+                        .build());
+        var fields = new HashMap<String, Object>();
+        if (status != null) {
+            fields.put("status", status);
+        }
+        object.setAdditionalProperties(fields);
+        return ObservedObject.of(kind, object, declaredBy(path));
+    }
+}

@@ -1,0 +1,473 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Uplink;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Parses the JSON output of {@code ip -j} and extracts the resources that Selvedge manages. */
+final class IpJsonParser {
+    private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
+    private static final String PATH_TABLE = "" + HostConfig.PATH_TABLE;
+    private static final String PROTOCOL = "" + IpBatch.PROTOCOL;
+    private static final String PROBE_TABLE = "" + HostConfig.PROBE_TABLE;
+
+    private IpJsonParser() {}
+
+    /** Returns whether the kernel supports IPv6. */
+    static boolean isIpv6Supported() {
+        return Files.exists(IPV6);
+    }
+
+    static List<Map<String, Object>> objects(String json) throws IOException {
+        if (json.isBlank()) {
+            return List.of();
+        }
+        return JSON.std.listFrom(json).stream().map(IpJsonParser::object).toList();
+    }
+
+    /**
+     * Returns the managed devices that are up and the addresses of all managed devices, from {@code
+     * ip -j -d address show}.
+     */
+    static Stream<IpResource> devices(List<Map<String, Object>> links) {
+        return links.stream()
+                .filter(IpJsonParser::isManaged)
+                .flatMap(link -> {
+                    var name = text(link, "ifname");
+                    var device = Stream.<IpResource>of(new IpResource.Device(name));
+                    var addresses =
+                            addresses(link, Set.of("global", "host"))
+                                    .flatMap(entry -> address(entry, name));
+                    return Stream.concat(isUp(link) ? device : Stream.of(), addresses);
+                });
+    }
+
+    /**
+     * Returns the pod bridge, provided that it is up and each of its global addresses is the
+     * gateway address of its prefix.
+     */
+    static Stream<IpResource.PodBridge> podBridges(List<Map<String, Object>> links) {
+        return links.stream()
+                .filter(link -> text(link, "ifalias").equals(IpDriver.PODS_ALIAS) && isUp(link))
+                .flatMap(link -> {
+                    var cidrs = new TreeSet<Cidr>();
+                    for (var entry : globalAddresses(link).toList()) {
+                        var cidr = gatewayOf(entry);
+                        if (cidr == null) {
+                            return Stream.of();
+                        }
+                        cidrs.add(cidr);
+                    }
+                    return cidrs.isEmpty()
+                            ? Stream.of()
+                            : Stream.of(new IpResource.PodBridge(text(link, "ifname"), cidrs));
+                });
+    }
+
+    /**
+     * Returns whether a bridge with the planned name belongs to another network: it lacks
+     * Selvedge's alias and has an address that is not a planned gateway.
+     */
+    static boolean isForeignBridge(List<Map<String, Object>> links, IpResource.PodBridge pods) {
+        return links.stream()
+                .filter(link -> text(link, "ifname").equals(pods.name()))
+                .filter(link -> !text(link, "ifalias").equals(IpDriver.PODS_ALIAS))
+                .flatMap(IpJsonParser::globalAddresses)
+                .map(IpJsonParser::gatewayOf)
+                .anyMatch(cidr -> cidr == null || !pods.podCidrs().contains(cidr));
+    }
+
+    private static @Nullable Cidr gatewayOf(Map<String, Object> entry) {
+        var address = IpAddress.parse(text(entry, "local"));
+        var cidr = Cidr.of(address, (int) number(entry, "prefixlen"));
+        return cidr.gateway().equals(address) ? cidr : null;
+    }
+
+    /**
+     * Returns the probe pod if both ends of its veth are up. Its pod CIDRs are read from the
+     * interface alias.
+     */
+    static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
+        return links.stream()
+                .filter(link ->
+                        text(link, "ifalias").startsWith(ProbeNamespace.ALIAS_PREFIX)
+                                && list(link, "flags").contains("LOWER_UP"))
+                .map(link ->
+                        new IpResource.ProbePod(
+                                text(link, "master"),
+                                IpKeys.cidrs(
+                                        text(link, "ifalias")
+                                                .substring(ProbeNamespace.ALIAS_PREFIX.length()))));
+    }
+
+    /**
+     * The host end of a veth pair, named as the CNI bridge plugin names them.
+     *
+     * @param namespace the ID of the network namespace that contains the peer device
+     * @param peerIndex the interface index of the peer device in that namespace
+     */
+    record Veth(String name, long namespace, long peerIndex) {}
+
+    /**
+     * Returns the veths that are up but not attached to any bridge. Veths with a global address are
+     * excluded, because other CNI plugins create such routed veths on purpose.
+     */
+    static List<Veth> detachedVeths(List<Map<String, Object>> links) {
+        return veths(links.stream().filter(link -> !link.containsKey("master")));
+    }
+
+    /** Returns the veths that are attached to a bridge other than the given bridge. */
+    static List<Veth> vethsOnOtherBridges(String bridge, List<Map<String, Object>> links) {
+        return veths(
+                links.stream()
+                        .filter(link ->
+                                link.containsKey("master")
+                                        && !text(link, "master").equals(bridge)));
+    }
+
+    private static List<Veth> veths(Stream<Map<String, Object>> links) {
+        return links.filter(link ->
+                        text(link, "ifname").startsWith("veth")
+                                && link.containsKey("link_netnsid")
+                                && list(link, "flags").contains("LOWER_UP")
+                                && globalAddresses(link).findAny().isEmpty())
+                .map(link ->
+                        new Veth(
+                                text(link, "ifname"),
+                                number(link, "link_netnsid"),
+                                number(link, "link_index")))
+                .toList();
+    }
+
+    /** Returns the names of network namespaces keyed by ID, from {@code ip -j netns list-id}. */
+    static Map<Long, String> namespaces(List<Map<String, Object>> ids) {
+        return ids.stream()
+                .filter(each -> each.containsKey("name"))
+                .collect(
+                        Collectors.toMap(
+                                each -> number(each, "nsid"),
+                                each -> text(each, "name"),
+                                (one, _) -> one));
+    }
+
+    /** Returns the global addresses of the device with the given interface index. */
+    static Stream<IpAddress> addressesOf(List<Map<String, Object>> links, long index) {
+        return links.stream()
+                .filter(link -> number(link, "ifindex") == index)
+                .flatMap(IpJsonParser::globalAddresses)
+                .map(entry -> IpAddress.parse(text(entry, "local")));
+    }
+
+    /**
+     * Returns the global addresses of every bridge, such as {@code 10.42.1.1/24}, keyed by bridge
+     * name.
+     */
+    static Map<String, List<String>> bridges(List<Map<String, Object>> links) {
+        return links.stream()
+                .filter(link -> kind(link).equals("bridge"))
+                .collect(
+                        Collectors.toMap(
+                                link -> text(link, "ifname"),
+                                link ->
+                                        globalAddresses(link)
+                                                .map(each ->
+                                                        IpAddress.parse(text(each, "local"))
+                                                                + "/"
+                                                                + number(each, "prefixlen"))
+                                                .toList()));
+    }
+
+    private static Stream<Map<String, Object>> globalAddresses(Map<String, Object> link) {
+        return addresses(link, Set.of("global"));
+    }
+
+    private static Stream<Map<String, Object>> addresses(
+            Map<String, Object> link, Set<String> scopes) {
+        return list(link, "addr_info").stream()
+                .map(IpJsonParser::object)
+                .filter(entry -> scopes.contains(text(entry, "scope")));
+    }
+
+    /**
+     * Returns the managed routes in the main table, from {@code ip -j -d route show table all proto
+     * 83}.
+     */
+    static Stream<IpResource> routes(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route -> text(route, "table").equals("main"))
+                .flatMap(route -> {
+                    var to = cidr(text(route, "dst"), null, route.containsKey("pref"));
+                    return switch (text(route, "type")) {
+                        case "unreachable" ->
+                                number(route, "metric") == IpBatch.METRIC_UNREACHABLE
+                                        ? Stream.of(new IpResource.Unreachable(to))
+                                        : Stream.of();
+                        case "unicast" ->
+                                Stream.of(new IpResource.DeviceRoute(to, text(route, "dev")));
+                        default -> Stream.of();
+                    };
+                });
+    }
+
+    /**
+     * Returns the managed routes to edge pods, from the same listing as {@link #routes}. A route
+     * that has lost its source address is reported as unreachable, so that it is replaced.
+     */
+    static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route -> text(route, "table").equals("" + HostConfig.EDGE_TABLE))
+                .map(route ->
+                        new IpResource.EdgeRoute(
+                                cidr(text(route, "dst"), null, route.containsKey("pref")),
+                                hop(route)));
+    }
+
+    /**
+     * Returns the managed uplink routes, from the same listing as {@link #routes}. A route that has
+     * lost its source address is omitted, so that it is replaced.
+     */
+    static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route ->
+                        number(route, "metric") == HostConfig.UPLINK_METRIC
+                                && route.containsKey("prefsrc"))
+                .map(route -> {
+                    var source = IpAddress.parse(text(route, "prefsrc"));
+                    var router =
+                            route.containsKey("gateway")
+                                    ? IpAddress.parse(text(route, "gateway"))
+                                    : null;
+                    return new IpResource.UplinkRoute(
+                            cidr(text(route, "dst"), null, source.isV6()),
+                            Integer.parseInt(text(route, "table")),
+                            new Uplink(text(route, "dev"), source, router));
+                });
+    }
+
+    private static IpResource.@Nullable Hop hop(Map<String, Object> route) {
+        return route.containsKey("gateway") && route.containsKey("prefsrc")
+                ? new IpResource.Hop(
+                        IpAddress.parse(text(route, "gateway")),
+                        text(route, "dev"),
+                        IpAddress.parse(text(route, "prefsrc")))
+                : null;
+    }
+
+    /**
+     * Returns the managed routing rules, from {@code ip -j -d rule show} for one address family.
+     */
+    static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
+        return Stream.concat(
+                rules.stream().filter(IpJsonParser::isManagedRule).flatMap(rule -> rule(rule, v6)),
+                new GotoRules(rules, v6).precedences());
+    }
+
+    static boolean isManagedRule(Map<String, Object> rule) {
+        return text(rule, "protocol").equals(PROTOCOL);
+    }
+
+    private static Stream<IpResource> rule(Map<String, Object> rule, boolean v6) {
+        int priority = (int) number(rule, "priority");
+        var table = text(rule, "table");
+        if (table.equals("main") && rule.containsKey("dst")) {
+            var to = cidr(text(rule, "dst"), rule.get("dstlen"), v6);
+            var from = text(rule, "iif");
+            return Stream.of(
+                    from.isEmpty()
+                            ? new IpResource.RuleToMain(to, priority)
+                            : new IpResource.UnderlayRule(to, from, priority));
+        }
+        if (number(rule, "tos") == IpResource.PROBE_TOS) {
+            var from = IpAddress.parse(text(rule, "src"));
+            return text(rule, "action").equals("unreachable")
+                    ? Stream.of(new IpResource.ProbeRejectRule(from, priority))
+                    : Stream.of(new IpResource.ProbeRule(from, Integer.parseInt(table), priority));
+        }
+        var device = text(rule, "oif");
+        if (!device.isEmpty() && table.matches("[0-9]+")) {
+            var from = IpAddress.parse(text(rule, "src"));
+            return Stream.of(
+                    new IpResource.ProbeReplyRule(from, device, Integer.parseInt(table), priority));
+        }
+        if (!table.matches("[0-9]+")) {
+            return rule.containsKey("suppress_prefixlen")
+                    ? Stream.of(new IpResource.NonDefaultRoutesRule(v6, priority))
+                    : Stream.of();
+        }
+        var from = text(rule, "src");
+        return Stream.of(
+                from.equals("all")
+                        ? new IpResource.RuleToTable(v6, Integer.parseInt(table), priority)
+                        : new IpResource.SourceRule(
+                                IpAddress.parse(from), Integer.parseInt(table), priority));
+    }
+
+    /**
+     * Returns the managed path routes and probe routes, from {@code ip -j route show table all
+     * proto 83}.
+     */
+    static Stream<IpResource> paths(List<Map<String, Object>> routes) {
+        return routes.stream()
+                .filter(route -> route.containsKey("dev") && route.containsKey("prefsrc"))
+                .flatMap(route -> {
+                    var source = IpAddress.parse(text(route, "prefsrc"));
+                    var to = cidr(text(route, "dst"), null, source.isV6());
+                    var device = text(route, "dev");
+                    return switch (text(route, "table")) {
+                        case PATH_TABLE ->
+                                Stream.of(new IpResource.PathRoute(to, device, source, mtu(route)));
+                        case PROBE_TABLE ->
+                                Stream.of(new IpResource.ProbeRoute(to.base(), device, source));
+                        default -> Stream.of();
+                    };
+                });
+    }
+
+    /**
+     * Returns, in ip(8) syntax, the foreign routes that take precedence over a managed route for
+     * all or part of its prefix.
+     *
+     * @param routes the output of {@code ip -j route show table 219} for one address family
+     */
+    static List<String> overridingRoutes(List<Map<String, Object>> routes, boolean v6) {
+        var managed =
+                routes.stream()
+                        .filter(route -> text(route, "protocol").equals(PROTOCOL))
+                        .map(route -> RouteRank.of(route, v6))
+                        .toList();
+        var foreign = new TreeMap<Cidr, String>();
+        for (var route : routes) {
+            var other = RouteRank.of(route, v6);
+            if (!text(route, "protocol").equals(PROTOCOL)
+                    && managed.stream().anyMatch(other::precedes)) {
+                var device = text(route, "dev"); // empty for blackhole and multipath routes
+                foreign.put(
+                        other.to, device.isEmpty() ? "" + other.to : other.to + " dev " + device);
+            }
+        }
+        return List.copyOf(foreign.values());
+    }
+
+    /**
+     * The attributes by which the kernel selects a route: the longest prefix wins, and the lower
+     * metric breaks a tie.
+     */
+    private record RouteRank(Cidr to, long metric) {
+        static RouteRank of(Map<String, Object> route, boolean v6) {
+            return new RouteRank(cidr(text(route, "dst"), null, v6), number(route, "metric"));
+        }
+
+        /**
+         * Returns whether this route takes precedence over another route for some of that route's
+         * destinations.
+         */
+        boolean precedes(RouteRank other) {
+            return other.to.contains(to) && (!other.to.equals(to) || metric < other.metric);
+        }
+    }
+
+    private static int mtu(Map<String, Object> route) {
+        return list(route, "metrics").stream()
+                .map(IpJsonParser::object)
+                .filter(metric -> metric.containsKey("mtu"))
+                .mapToInt(metric -> (int) number(metric, "mtu"))
+                .findFirst()
+                .orElse(0);
+    }
+
+    static boolean isUp(Map<String, Object> link) {
+        return hasFlag(link, "UP");
+    }
+
+    static boolean hasFlag(Map<String, Object> link, String flag) {
+        return list(link, "flags").contains(flag);
+    }
+
+    /**
+     * Returns whether a link is up but its bridge port is disabled, so that the bridge forwards
+     * none of its traffic.
+     */
+    static boolean isDisabledPort(Map<String, Object> link) {
+        return text(link, "operstate").equals("UP")
+                && link.get("linkinfo") instanceof Map<?, ?> info
+                && info.get("info_slave_data") instanceof Map<?, ?> port
+                && "disabled".equals(port.get("state"));
+    }
+
+    static boolean hasLinkLocal(Map<String, Object> link) {
+        return addresses(link, Set.of("link"))
+                .anyMatch(entry -> text(entry, "family").equals("inet6"));
+    }
+
+    static String kind(Map<String, Object> link) {
+        return link.get("linkinfo") instanceof Map<?, ?> info
+                ? text(object(info), "info_kind")
+                : "";
+    }
+
+    private static boolean isManaged(Map<String, Object> link) {
+        return text(link, "ifalias").equals(IpBatch.ALIAS);
+    }
+
+    private static Stream<IpResource> address(Map<String, Object> entry, String device) {
+        var address = IpAddress.parse(text(entry, "local"));
+        return number(entry, "prefixlen") == address.bits()
+                ? Stream.of(new IpResource.Address(address, device))
+                : Stream.of();
+    }
+
+    /**
+     * Parses a prefix as printed by ip(8), which omits the length of a single address and prints
+     * "default" for the default route.
+     */
+    static Cidr cidr(String text, @Nullable Object length, boolean v6) {
+        if (text.equals("default")) {
+            return Cidr.parse(v6 ? "::/0" : "0.0.0.0/0");
+        }
+        if (text.contains("/")) {
+            return Cidr.parse(text);
+        }
+        var address = IpAddress.parse(text);
+        return length instanceof Number bits
+                ? new Cidr(address, bits.intValue())
+                : address.asCidr();
+    }
+
+    static String text(Map<String, Object> object, String name) {
+        return Objects.toString(object.get(name), "");
+    }
+
+    static long number(Map<String, Object> object, String name) {
+        return switch (object.get(name)) {
+            case Number number -> number.longValue();
+            case String hex when hex.startsWith("0x") -> Long.decode(hex);
+            case null, default -> -1;
+        };
+    }
+
+    private static List<?> list(Map<String, Object> object, String name) {
+        return object.get(name) instanceof List<?> list ? list : List.of();
+    }
+
+    @SuppressWarnings("unchecked") // the keys of a JSON object are always strings
+    private static Map<String, Object> object(Object json) {
+        return (Map<String, Object>) json;
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.file.BoundedFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Truncates and reads the log of an IKE daemon. The log grows without limit, because the daemon
+ * logs every exchange and every datagram from an unknown sender.
+ */
+record CharonLog(CharonSettings settings) {
+    private static final Logger LOG = LoggerFactory.getLogger(CharonLog.class);
+
+    /**
+     * The log size in bytes above which the log is truncated. The next constant is the size that is
+     * retained.
+     */
+    static final int MAX_LOG_BYTES = 8 << 20;
+
+    static final int RETAINED_BYTES = 1 << 20;
+
+    /** The number of bytes to read from the end of a log to find its last lines. */
+    private static final int TAIL_BYTES = 64 * 1024;
+
+    /**
+     * Truncates an oversized log in place, retaining its most recent part. A line that the daemon
+     * appends at the same moment may be lost.
+     */
+    void trim() {
+        var log = settings.log();
+        try {
+            if (Files.exists(log) && Files.size(log) > MAX_LOG_BYTES) {
+                var ending = BoundedFile.tail(log, RETAINED_BYTES);
+                Files.writeString(
+                        log,
+                        ending.substring(ending.indexOf('\n') + 1),
+                        StandardOpenOption.TRUNCATE_EXISTING);
+            }
+        } catch (IOException failed) {
+            LOG.warn("failed to truncate {}: {}", log, failed.getMessage());
+        }
+    }
+
+    /**
+     * Returns the last lines of the daemon's output and log, to explain why it exited or does not
+     * respond.
+     */
+    String lastLines() throws IOException {
+        var tail = new ArrayList<String>();
+        for (Path file : List.of(settings.output(), settings.log())) {
+            if (Files.exists(file)) {
+                var lines = BoundedFile.tail(file, TAIL_BYTES).lines().toList();
+                tail.addAll(lines.subList(Math.max(0, lines.size() - 5), lines.size()));
+            }
+        }
+        String text = String.join(" | ", tail);
+        return text.contains("HASH_SHA1") || text.contains("'openssl'")
+                ? text + " (install the package libstrongswan-standard-plugins)"
+                : text;
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import java.util.Locale;
+
+/**
+ * Selects whether ESP packets are encrypted in the kernel or in userspace. Both backends use the
+ * same wire format: ESP in UDP (RFC 3948).
+ */
+public enum EspBackend {
+    /** Encrypts in the kernel with XFRM, using a dedicated XFRM interface. */
+    KERNEL,
+    /** Encrypts in the IKE daemon with libipsec, using a TUN device. */
+    USERSPACE,
+    /**
+     * Encrypts in the kernel if the kernel supports it. A node that already uses userspace ESP
+     * continues to do so, because it may be rolled back to a release that supports only userspace
+     * ESP.
+     */
+    AUTO;
+
+    /**
+     * Parses the value of the ipsec.backend setting.
+     *
+     * @throws IllegalArgumentException if the value is unknown; the message lists the valid values
+     */
+    public static EspBackend parse(String backend) {
+        for (var each : values()) {
+            if (each.toString().equals(backend)) {
+                return each;
+            }
+        }
+        throw new IllegalArgumentException(
+                "invalid value '%s' for ipsec.backend; use auto, kernel or userspace"
+                        .formatted(backend));
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

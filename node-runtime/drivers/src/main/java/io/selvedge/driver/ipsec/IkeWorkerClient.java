@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.driver.Driver;
+import io.selvedge.driver.IpsecBackend;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.Diff;
+import io.selvedge.plan.IpsecResource;
+import java.io.IOException;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The driver for the daemon of one {@link io.selvedge.plan.IkeWorker}, an additional IKE daemon on
+ * a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
+ */
+public final class IkeWorkerClient implements Driver<IpsecResource> {
+    /**
+     * The resource key reported for a daemon that has nothing loaded. No plan contains this key, so
+     * reconciliation removes the daemon.
+     */
+    private static final String IDLE_KEY = "idle worker";
+
+    private final CharonDaemon charon;
+    private final CharonDaemon lastWorker;
+    private final OwnIkeKey key;
+    private final Consumer<CharonIpsec> onOpen;
+    private @Nullable CharonIpsec client;
+    private boolean unresponsive;
+    private @Nullable List<IkeSa> lastSas;
+
+    /**
+     * Creates a driver without starting the worker's daemon.
+     *
+     * @param lastWorker the worker daemon that starts after all other workers
+     * @param onOpen called with each new daemon client, so that the caller can register listeners
+     */
+    public IkeWorkerClient(
+            CharonDaemon charon,
+            CharonDaemon lastWorker,
+            OwnIkeKey key,
+            Consumer<CharonIpsec> onOpen) {
+        this.charon = charon;
+        this.lastWorker = lastWorker;
+        this.key = key;
+        this.onOpen = onOpen;
+    }
+
+    @Override
+    public String name() {
+        return "ipsec";
+    }
+
+    @Override
+    public SortedSet<String> observe() throws IOException {
+        if (!charon.isInstalled()) {
+            return new TreeSet<>();
+        }
+        var loaded = charon.process() == null ? new TreeSet<String>() : daemon().observe();
+        return loaded.isEmpty() ? new TreeSet<>(List.of(IDLE_KEY)) : loaded;
+    }
+
+    /**
+     * Applies a diff to the worker's daemon. Removing the IKE key stops the daemon, which tears
+     * down its tunnels.
+     */
+    @Override
+    public void apply(Diff<IpsecResource> diff) throws IOException {
+        var remove = new TreeSet<>(diff.remove());
+        boolean idle = remove.remove(IDLE_KEY);
+        if (diff.add().isEmpty() && (idle || remove.contains(key.resource().key()))) {
+            disconnect();
+            charon.remove();
+        } else {
+            if (charon.process() == null) {
+                startAll();
+            }
+            daemon().apply(new Diff<>(remove, diff.add()));
+        }
+    }
+
+    /**
+     * Starts all worker daemons before any is configured, because edges abandon a worker that stays
+     * unresponsive for long.
+     */
+    private void startAll() throws IOException {
+        lastWorker.allowStart();
+        try {
+            lastWorker.ensureRunning();
+        } catch (IOException maybeOtherWorker) {
+            charon.ensureRunning();
+        }
+    }
+
+    /**
+     * Returns the worker's IKE SAs. If the daemon is unresponsive, returns the last known list, so
+     * that one worker does not block the other daemons.
+     */
+    List<IkeSa> listSas() throws IOException {
+        if (!charon.isInstalled()) {
+            disconnect();
+            return List.of();
+        }
+        try {
+            lastSas = daemon().listSas();
+            unresponsive = false;
+        } catch (IOException failed) {
+            unresponsive = true;
+            if (lastSas == null) {
+                throw failed;
+            }
+        }
+        return lastSas;
+    }
+
+    /**
+     * Returns the daemon's client, or null while the daemon is unresponsive. Skipped operations are
+     * requested again later.
+     */
+    @Nullable IpsecBackend clientIfResponsive() {
+        return unresponsive ? null : client;
+    }
+
+    private CharonIpsec daemon() {
+        if (client == null) {
+            client = new CharonIpsec(charon, List.of(key));
+            onOpen.accept(client);
+        }
+        return client;
+    }
+
+    private void disconnect() {
+        if (client != null) {
+            client.close();
+        }
+        client = null;
+        lastSas = List.of();
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.driver.netlink.Netlink;
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the counters of packets dropped by the packet filter. */
+@FunctionalInterface
+public interface DropCounters {
+    /**
+     * Returns the drop counters keyed by counter name, which identifies the reason for the drop.
+     */
+    Map<String, NftCounter> read() throws IOException;
+
+    /**
+     * Returns the total number of dropped packets in this process's network namespace, or null if
+     * the counters cannot be read. Uses netlink and starts no external program.
+     */
+    static @Nullable Long total() {
+        try (var netlink = new Netlink(0)) {
+            return netlink.packets(/* family= */ 1, "selvedge");
+        } catch (IOException unreadable) {
+            return null;
+        }
+    }
+
+    /**
+     * Returns the counters of packets dropped because their source and destination are not allowed
+     * to communicate, keyed by prefix pair. Only a limited number of pairs is tracked.
+     */
+    default Map<DeniedPair, NftCounter> deniedPairs() throws IOException {
+        return Map.of();
+    }
+}

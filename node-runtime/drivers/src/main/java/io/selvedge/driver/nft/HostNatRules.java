@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.model.Digests;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.HostNat;
+import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.Planned;
+import io.selvedge.plan.Reason;
+import io.selvedge.plan.Resource;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The nftables table that implements a {@link HostNat}. The table only translates addresses; the
+ * packet filter still decides whether the translated packets are allowed.
+ *
+ * @param script one transaction for {@code nft -f}
+ */
+public record HostNatRules(String script) implements Resource {
+
+    static final String TABLE = "inet selvedge-hosts";
+    static final String DELETE_SCRIPT = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
+
+    /**
+     * The nftables matches for packets that would leave with a non-pod source address, which edges
+     * do not know. The first matches packets that kube-proxy has marked for masquerading.
+     */
+    private static final List<String> NON_POD_MATCHES =
+            List.of(
+                    "meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000",
+                    "IP saddr != @pods_IP fib saddr type local",
+                    "IP saddr != @pods_IP ct status dnat");
+
+    /**
+     * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be
+     * translated.
+     */
+    public static SortedMap<String, Planned<HostNatRules>> of(Plan plan) {
+        var hosts = plan.cloud().hosts();
+        var planned = new TreeMap<String, Planned<HostNatRules>>();
+        if (!hosts.isEmpty()) {
+            var tunnels =
+                    IkeWorker.areEnabled(plan)
+                            ? "{ %s }".formatted(String.join(", ", HostConfig.TUNNEL_DEVICES))
+                            : HostConfig.RELAY_DEVICE;
+            var rules =
+                    new HostNatRules(
+                            DELETE_SCRIPT
+                                    + "table "
+                                    + TABLE
+                                    + " {\n"
+                                    + family(hosts, tunnels, false)
+                                    + family(hosts, tunnels, true)
+                                    + "}\n");
+            planned.put(
+                    rules.key(),
+                    new Planned<>(
+                            rules,
+                            new Reason(
+                                    "hosts are reached through their pod gateway addresses",
+                                    List.of())));
+        }
+        return planned;
+    }
+
+    @Override
+    public String key() {
+        return "host rules " + Digests.sha256Hex(script);
+    }
+
+    /**
+     * Renders the sets and chains of one address family. The DNAT chain runs after kube-proxy's
+     * DNAT, and the SNAT chain runs before kube-proxy's SNAT.
+     */
+    private static String family(HostNat hosts, String tunnels, boolean v6) {
+        var ip = v6 ? "ip6" : "ip";
+        var dnatRules = new StringBuilder();
+        hosts.localGateways()
+                .forEach((address, gateway) -> {
+                    if (address.isV6() == v6) {
+                        dnatRules.append(
+                                "%s saddr @far_%1$s %1$s daddr %s meta l4proto { tcp, udp, sctp } dnat %1$s to %s;"
+                                        .formatted(ip, gateway, address));
+                    }
+                });
+        var snatRules = new StringBuilder();
+        var forwardChains = new StringBuilder();
+        for (var sender : hosts.senders()) {
+            if (sender.isV6() == v6) {
+                for (var match : NON_POD_MATCHES) {
+                    snatRules.append(
+                            "%s daddr @far_%1$s %s snat %1$s to %s;"
+                                    .formatted(ip, match.replace("IP", ip), sender));
+                }
+                // Flannel masquerades all forwarded traffic. Only the first SNAT applies, so a
+                // no-op SNAT preserves the source.
+                for (var transitMatch :
+                        List.of("oifname " + tunnels, "IP saddr @far_IP IP daddr @pods_IP")) {
+                    snatRules.append(
+                            "%s meta mark & 0x4000 == 0 snat IP to IP saddr;"
+                                    .formatted(transitMatch)
+                                    .replace("IP", ip));
+                }
+                // Without this rule, an edge could use a NodePort on this node to reach another
+                // edge with the cloud's source address.
+                forwardChains.append(
+                        "chain passing_%s { type filter hook forward priority filter; %1$s saddr @far_%1$s %1$s daddr @far_%1$s ct status dnat drop; }"
+                                .formatted(ip));
+            }
+        }
+        return
+"""
+set pods_%1$s { %2$s; flags interval; %3$s }
+set far_%1$s { %2$s; flags interval; %4$s }
+map hosts_%1$s { %2$s : %1$s daddr; %5$s }
+chain arriving_%1$s { type nat hook prerouting priority dstnat + 5;
+  %1$s saddr @pods_%1$s dnat %1$s to %1$s daddr map @hosts_%1$s; %6$s }
+chain leaving_%1$s { type nat hook postrouting priority srcnat - 5; %7$s }
+        %8$s
+"""
+                .formatted(
+                        ip,
+                        NftScript.addressKey(v6),
+                        elements(hosts.pods().stream().filter(each -> each.isV6() == v6)),
+                        elements(hosts.remotePods().stream().filter(each -> each.isV6() == v6)),
+                        elements(
+                                hosts.remoteGateways().entrySet().stream()
+                                        .filter(each -> each.getKey().isV6() == v6)
+                                        .map(each -> each.getKey() + " : " + each.getValue())),
+                        dnatRules,
+                        snatRules,
+                        forwardChains);
+    }
+
+    private static String elements(Stream<?> all) {
+        var listed = all.map(String::valueOf).collect(Collectors.joining(", "));
+        return listed.isEmpty() ? "" : "elements = { " + listed + " };";
+    }
+}

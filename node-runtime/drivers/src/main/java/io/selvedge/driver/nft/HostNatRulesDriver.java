@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.Driver;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.model.Digests;
+import io.selvedge.plan.Diff;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Reconciles the nftables table of {@link HostNatRules} by replacing the whole table. Existing
+ * connections retain their translations.
+ *
+ * <p>A fingerprint file records how nft listed the table after it was written. If that file does
+ * not exist, the table is assumed to be absent and nft is not run.
+ */
+public final class HostNatRulesDriver implements Driver<HostNatRules> {
+
+    private static final String UNKNOWN_KEY = "host rules of unknown content";
+    private static final int MAX_FINGERPRINT_BYTES = 1024;
+
+    private final CommandRunner commands;
+    private final Path fingerprintFile;
+
+    public HostNatRulesDriver(CommandRunner commands, Path dataDir) {
+        this.commands = commands;
+        this.fingerprintFile = dataDir.resolve("hosts.seal");
+    }
+
+    @Override
+    public String name() {
+        return "nft";
+    }
+
+    @Override
+    public SortedSet<String> observe() throws IOException {
+        var keys = new TreeSet<String>();
+        if (Files.exists(fingerprintFile)) {
+            var lines = BoundedFile.head(fingerprintFile, MAX_FINGERPRINT_BYTES).lines().toList();
+            keys.add(
+                    lines.size() == 2 && lines.getLast().equals(listingDigest())
+                            ? lines.getFirst()
+                            : UNKNOWN_KEY);
+        }
+        return keys;
+    }
+
+    @Override
+    public void apply(Diff<HostNatRules> diff) throws IOException {
+        if (!diff.add().isEmpty()) {
+            var rules = diff.add().getFirst().resource();
+            if (Files.notExists(fingerprintFile)) {
+                AtomicFile.write(fingerprintFile, "");
+            }
+            commands.run(rules.script(), "nft", "-f", "-");
+            AtomicFile.write(fingerprintFile, rules.key() + "\n" + listingDigest());
+        } else if (!diff.remove().isEmpty()) {
+            commands.run(HostNatRules.DELETE_SCRIPT, "nft", "-f", "-");
+            AtomicFile.delete(fingerprintFile);
+        }
+    }
+
+    private String listingDigest() throws IOException {
+        return Digests.sha256Hex(
+                commands.attempt(Map.of(), "", List.of("nft", "list table " + HostNatRules.TABLE))
+                        .stdout());
+    }
+}

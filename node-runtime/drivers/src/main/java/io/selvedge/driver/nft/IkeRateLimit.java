@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.plan.IkeWorker;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.Rate;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The rate limits for IKE exchanges on a cloud node, per remote address and port. Nodes that share
+ * a NAT are thus limited separately.
+ *
+ * <p>Source addresses can be spoofed, so the limits count responses, which are sent only to a peer
+ * that has a key. A request above the limit is only delayed: it is dropped until it is
+ * retransmitted. Offsets in the rules are in bits from the start of the UDP header (RFC 7296, 3.1;
+ * RFC 3948, 2.2).
+ */
+enum IkeRateLimit {
+    /**
+     * The limit for IKE_AUTH exchanges. Each tunnel that goes up and down costs 100 ms or more for
+     * updating routes, records and reports.
+     */
+    AUTH(35, FloodLimits.IKE_AUTH),
+
+    /** The limit for CREATE_CHILD_SA exchanges, which create and rekey SAs. */
+    CHILD(36, FloodLimits.IKE_CHILD),
+
+    INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL);
+
+    /**
+     * The time in seconds for which a throttled IKE request is dropped. Selvedge's daemons
+     * retransmit after 1 s and 2.4 s, and a node starts over after about 5 s.
+     */
+    static final int WAIT_SECONDS = 2;
+
+    static final int REMEMBERED_SECONDS = 30;
+
+    /** The time in seconds for which a peer's IKE requests are delayed after it exceeds a limit. */
+    static final int THROTTLE_SECONDS = 8;
+
+    static final String DELAY_CHAIN = "ike_waiting";
+
+    /**
+     * The rules of the chain that delays IKE requests. The chain recognizes a retransmission by
+     * four of its encrypted bytes, which are copied to the packet mark so that every nft(8) version
+     * supports the type of the sets.
+     */
+    static final List<String> DELAY_RULES =
+            List.of(
+                    "meta mark set @th,448,32",
+                    "meta mark != @waited add @waited { meta mark } add @waiting { meta mark }",
+                    "meta mark @waiting counter name \"ike_dropped\" drop",
+                    "meta mark set 0");
+
+    /**
+     * The UDP length in bytes that separates IKE_AUTH responses: a rejection of an unauthorized
+     * peer is shorter, and a response with a signature is longer.
+     */
+    private static final int MAX_REJECTION_LENGTH = 128;
+
+    private static final int RESPONSE_FLAG = 0x20;
+
+    final int exchange;
+    final Rate rate;
+
+    IkeRateLimit(int exchange, Rate rate) {
+        this.exchange = exchange;
+        this.rate = rate;
+    }
+
+    /** Returns the name, without the IP family, of the sets that track the rate per sender. */
+    String set() {
+        return "ike" + name().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Returns the name, without the address family suffix, of the nftables set of senders that have
+     * exceeded this limit.
+     */
+    String exceededSet() {
+        return "ike_limited_" + name().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Returns an nftables match for IKE packets, but not ESP packets, on the ports of the IKE
+     * daemons.
+     *
+     * @param side either {@code sport} or {@code dport}
+     */
+    static String ikeMatch(String side) {
+        return "meta l4proto udp @th,64,32 0 udp %s { 4500, %s }".formatted(side, IkeWorker.PORTS);
+    }
+
+    /**
+     * Returns the rule that counts IKE responses against this limit, as a template for {@link
+     * NftRules#addForBothFamilies}.
+     */
+    String responseRule() {
+        return "%s%s update @%sN { IP daddr . udp dport limit rate over %d/minute burst %d packets } update @%sN { IP daddr . udp dport }"
+                .formatted(
+                        header(RESPONSE_FLAG),
+                        this == AUTH ? " udp length > " + MAX_REJECTION_LENGTH : "",
+                        set(),
+                        60 * rate.tokens() / rate.seconds(),
+                        rate.burst(),
+                        exceededSet());
+    }
+
+    /**
+     * Returns the rule that delays IKE requests from senders above this limit, as a template for
+     * {@link NftRules#addForBothFamilies}.
+     */
+    String requestRule() {
+        return "%s IP saddr . udp sport @%sN goto %s"
+                .formatted(header(0), exceededSet(), DELAY_CHAIN);
+    }
+
+    private String header(int flags) {
+        return "@th,240,16 & 0xff%02x == 0x%02x%02x".formatted(RESPONSE_FLAG, exchange, flags);
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Netlink;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects kube-proxy rules on the host. The rules remain even after kube-proxy has been removed.
+ */
+final class KubeProxyDetector {
+    private static final List<Integer> FAMILIES = List.of(2, 10);
+    private static final Path LEGACY_TABLE_NAMES = Path.of("/proc/thread-self/net/ip_tables_names");
+    private static final String CHAIN = "KUBE-SERVICES";
+
+    private KubeProxyDetector() {}
+
+    /**
+     * Returns a warning that describes the kube-proxy rules on this host, or null if there are
+     * none.
+     */
+    static @Nullable String find(Netlink netlink, CommandRunner commands) throws IOException {
+        var location = location(netlink, commands);
+        return location == null
+                ? null
+                : ("found kube-proxy rules on this node (%s). Selvedge's rules take"
+                                + " precedence, but kube-proxy receives the connections that Selvedge"
+                                + " would reject and may drop them. Remove kube-proxy from this node"
+                                + " and run 'kube-proxy --cleanup', or set"
+                                + " selvedge.node.services.enabled = off")
+                        .formatted(location);
+    }
+
+    private static @Nullable String location(Netlink netlink, CommandRunner commands)
+            throws IOException {
+        for (int family : FAMILIES) {
+            if (netlink.hasTable(family, "kube-proxy")) {
+                return "nftables, table kube-proxy";
+            }
+            if (netlink.hasChain(family, "nat", CHAIN)) {
+                return "iptables, chain " + CHAIN;
+            }
+        }
+        // Check first that the nat table exists, because querying a missing legacy table creates
+        // it.
+        boolean legacy =
+                Files.isReadable(LEGACY_TABLE_NAMES)
+                        && Files.readAllLines(LEGACY_TABLE_NAMES).contains("nat")
+                        && commands.attempt(
+                                                Map.of(),
+                                                "",
+                                                List.of(
+                                                        "env",
+                                                        "iptables-legacy",
+                                                        "-t",
+                                                        "nat",
+                                                        "-S",
+                                                        CHAIN,
+                                                        "1"))
+                                        .exit()
+                                == 0;
+        return legacy ? "iptables-legacy, chain " + CHAIN : null;
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.plan.HostConfig;
+import io.selvedge.plan.service.RunningPod;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists pods from the libcni cache, in which container runtimes store the result of each CNI ADD.
+ * The cache survives a reboot, so a pod is considered running only while the host end of its veth
+ * exists.
+ */
+record CniResultCache(Path directory) {
+    private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
+    private static final int MAX_FILE_BYTES = 256 * 1024;
+
+    PodSandboxes read() throws IOException {
+        var known = new HashSet<String>();
+        var running = new ArrayList<RunningPod>();
+        try (var files = Files.newDirectoryStream(directory, HostConfig.NETWORK + "-*")) {
+            var results = new ArrayList<Map<String, Object>>();
+            for (var file : files) {
+                results.add(read(file));
+            }
+            // List the devices after reading the files, because a veth is created before its result
+            // is cached.
+            var devices =
+                    Files.readAllLines(DEVICES).stream()
+                            .map(line -> line.replaceFirst(":.*", "").strip())
+                            .collect(Collectors.toSet());
+            for (var cached : results) {
+                known.add(String.valueOf(cached.get("containerId")));
+                if (cached.get("result") instanceof Map<?, ?> result
+                        && hostDevicesExist(result, devices)) {
+                    pod(cached, result).ifPresent(running::add);
+                }
+            }
+        }
+        return new PodSandboxes(known, running);
+    }
+
+    /**
+     * Parses a cached CNI result. Returns an empty map if the file was deleted or is partially
+     * written.
+     */
+    private static Map<String, Object> read(Path file) {
+        try {
+            return Objects.requireNonNullElse(
+                    JSON.std.mapFrom(BoundedFile.text(file, MAX_FILE_BYTES)), Map.of());
+        } catch (IOException unreadable) {
+            return Map.of();
+        }
+    }
+
+    private static boolean hostDevicesExist(Map<?, ?> result, Set<String> devices) {
+        return objects(result.get("interfaces"))
+                .filter(each -> each.get("sandbox") == null)
+                .allMatch(each -> devices.contains(String.valueOf(each.get("name"))));
+    }
+
+    private static Optional<RunningPod> pod(Map<String, Object> cached, Map<?, ?> result) {
+        var arguments = new HashMap<String, String>();
+        if (cached.get("cniArgs") instanceof List<?> pairs) {
+            for (var each : pairs) {
+                if (each instanceof List<?> pair && pair.size() == 2) {
+                    arguments.put(String.valueOf(pair.getFirst()), String.valueOf(pair.getLast()));
+                }
+            }
+        }
+        var addresses =
+                objects(result.get("ips"))
+                        .flatMap(ip -> PodSandboxes.address(String.valueOf(ip.get("address"))))
+                        .toList();
+        return Optional.ofNullable(arguments.get("K8S_POD_NAME"))
+                .map(name ->
+                        new RunningPod(
+                                arguments.getOrDefault("K8S_POD_NAMESPACE", ""),
+                                name,
+                                addresses,
+                                Map.of(),
+                                RunningPod.Readiness.UNKNOWN));
+    }
+
+    private static Stream<Map<?, ?>> objects(@Nullable Object list) {
+        return list instanceof List<?> all
+                ? all.stream().filter(Map.class::isInstance).map(each -> (Map<?, ?>) each)
+                : Stream.of();
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.pods;
+
+import io.selvedge.driver.PodSource;
+import io.selvedge.file.BoundedFile;
+import io.selvedge.plan.service.RunningPod;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lists the pods on this host from the best available source: a container runtime or else the CNI
+ * result cache, supplemented by the kubelet.
+ *
+ * <p>A source is trusted only if it knows a sandbox that has an address lease in Selvedge's
+ * network, or if there are no leases. Otherwise an unrelated runtime, such as Docker's containerd,
+ * would make all pods appear to be gone.
+ */
+public final class HostPodSource implements PodSource {
+    private static final Logger LOG = LoggerFactory.getLogger(HostPodSource.class);
+    private static final int MAX_LEASE_BYTES = 1_024;
+
+    private final Path leases;
+    private final List<CriRuntime> runtimes;
+    private final List<Path> kubelets;
+    private final CniResultCache results;
+    private @Nullable CriRuntime trustedRuntime;
+
+    /**
+     * Creates a pod source for the given host paths.
+     *
+     * @param leases the directory in which host-local stores the leases of Selvedge's network
+     * @param runtimes the candidate socket paths of the container runtime
+     * @param kubelets the candidate socket paths of the kubelet's Pods API
+     * @param results the directory of the CNI result cache
+     */
+    public HostPodSource(Path leases, List<Path> runtimes, List<Path> kubelets, Path results) {
+        this.leases = leases;
+        this.runtimes = runtimes.stream().map(CriRuntime::new).toList();
+        this.kubelets = List.copyOf(kubelets);
+        this.results = new CniResultCache(results);
+    }
+
+    @Override
+    public @Nullable Snapshot read() {
+        var leaseOwners = attempt(this::leaseOwners);
+        if (leaseOwners == null) {
+            return null;
+        }
+        for (var runtime : runtimes) {
+            var sandboxes = Files.exists(runtime.socket()) ? attempt(runtime::read) : null;
+            if (sandboxes != null && isTrustworthy(sandboxes, leaseOwners)) {
+                trustedRuntime = runtime;
+                return withKubeletData("the runtime", sandboxes);
+            }
+            if (sandboxes == null && runtime.equals(trustedRuntime)) {
+                return null; // The trusted runtime is restarting, and the other sources are less
+                // complete.
+            }
+        }
+        var sandboxes = attempt(results::read);
+        return sandboxes != null && isTrustworthy(sandboxes, leaseOwners)
+                ? withKubeletData("the CNI result cache", sandboxes)
+                : null;
+    }
+
+    private static boolean isTrustworthy(PodSandboxes sandboxes, Set<String> leaseOwners) {
+        return leaseOwners.isEmpty() || !Collections.disjoint(sandboxes.known(), leaseOwners);
+    }
+
+    private Snapshot withKubeletData(String source, PodSandboxes sandboxes) {
+        var running =
+                sandboxes.running().stream().sorted(Comparator.comparing(RunningPod::id)).toList();
+        for (var socket : kubelets) {
+            var withKubeletData =
+                    Files.exists(socket)
+                            ? attempt(() -> new KubeletPods(socket).enrich(running))
+                            : null;
+            if (withKubeletData != null) {
+                return new Snapshot(source + " and the kubelet", withKubeletData);
+            }
+        }
+        return new Snapshot(source, running);
+    }
+
+    /** Returns the IDs of the sandboxes that have an address lease. */
+    private Set<String> leaseOwners() throws IOException {
+        var leaseOwners = new HashSet<String>();
+        try (var files = Files.newDirectoryStream(leases, "[0-9a-f]*")) {
+            for (var file : files) {
+                var lease = attempt(() -> BoundedFile.head(file, MAX_LEASE_BYTES));
+                if (lease != null) {
+                    lease.lines().findFirst().ifPresent(leaseOwners::add);
+                }
+            }
+        }
+        return leaseOwners;
+    }
+
+    private interface Query<T> {
+        T run() throws IOException;
+    }
+
+    private static <T> @Nullable T attempt(Query<T> query) {
+        try {
+            return query.run();
+        } catch (IOException | DirectoryIteratorException failure) {
+            LOG.debug("failed to query a pod source", failure);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft.service;
+
+import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.testing.EchoServer;
+import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.Diff;
+import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.Planned;
+import io.selvedge.plan.Reason;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * A test topology for services, built around a node that runs the real nftables filter. The node
+ * has two pods on its bridge, a peer's pods on a veth that is named like a tunnel device, and a
+ * LAN. The pods, the LAN host and the node itself run echo servers.
+ */
+final class ServiceTestTopology implements AutoCloseable {
+    final NetworkNamespace node = NetworkNamespace.create("machine-s");
+    final NetworkNamespace pod = NetworkNamespace.create("machine-s");
+    final NetworkNamespace secondPod = NetworkNamespace.create("machine-s");
+    final NetworkNamespace peer = NetworkNamespace.create("machine-s");
+    final NetworkNamespace lan = NetworkNamespace.create("machine-s");
+
+    private final List<EchoServer> servers = new ArrayList<>();
+
+    void build(Path state) throws IOException {
+        all().forEach(each ->
+                each.exec(
+                        "sysctl -q -w net.ipv6.conf.default.accept_dad=0 net.ipv4.icmp_ratemask=0 net.ipv6.icmp.ratelimit=0"));
+        NetworkNamespace.wire(node, "veth10", pod, "eth0");
+        NetworkNamespace.wire(node, "veth11", secondPod, "eth0");
+        NetworkNamespace.wire(node, "ipsec0", peer, "ipsec0");
+        NetworkNamespace.wire(node, "eth0", lan, "eth0");
+        node.exec(
+                "sysctl -q -w net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.default.send_redirects=0");
+        ip(
+                node,
+                """
+                link add selvedge0 up type bridge
+                link add cni0 up type bridge
+                link set veth10 master cni0
+                link set veth11 master cni0
+                link set veth10 type bridge_slave hairpin on
+                link set veth11 type bridge_slave hairpin on
+                address add 100.71.0.11/32 dev selvedge0
+                address add fd71::11/128 dev selvedge0
+                address add 10.244.1.1/24 dev cni0
+                address add fd44:0:0:1::1/64 dev cni0
+                address add 192.0.2.1/24 dev eth0
+                address add 2001:db8::1/64 dev eth0
+                route add 10.96.0.0/16 dev selvedge0
+                route add 10.100.0.0/24 dev selvedge0
+                route add fd96::/112 dev selvedge0
+                route add 10.244.2.0/23 via 10.244.2.1 dev ipsec0 onlink
+                route add fd44:0:0:2::/64 via fe80::2 dev ipsec0
+                address add fe80::1/64 dev ipsec0
+                """);
+        for (int host = 10; host <= 11; host++) {
+            ip(
+                    host == 10 ? pod : secondPod,
+                    """
+                    address add 10.244.1.%d/24 dev eth0
+                    address add fd44:0:0:1::%1$d/64 dev eth0
+                    route add default via 10.244.1.1
+                    route add ::/0 via fd44:0:0:1::1
+                    """
+                            .formatted(host));
+        }
+        ip(
+                peer,
+                """
+                address add 10.244.2.1/32 dev lo
+                address add 10.244.2.10/32 dev lo
+                address add 10.244.2.11/32 dev lo
+                address add 10.244.3.10/32 dev lo
+                address add fd44:0:0:2::10/128 dev lo
+                address add fe80::2/64 dev ipsec0
+                route add 10.244.1.0/24 via 10.244.1.1 dev ipsec0 onlink src 10.244.2.10
+                route add fd44:0:0:1::/64 via fe80::1 dev ipsec0
+                """);
+        ip(lan, "address add 192.0.2.2/24 dev eth0\naddress add 2001:db8::2/64 dev eth0\n");
+        startEchoServers(pod, "10.244.1.10", "fd44:0:0:1::10");
+        startEchoServers(secondPod, "10.244.1.11", "fd44:0:0:1::11");
+        startEchoServers(peer, "10.244.2.10", "10.244.2.11", "10.244.3.10", "fd44:0:0:2::10");
+        startEchoServers(lan, "192.0.2.2");
+        startEchoServers(node, "192.0.2.1");
+        installFilter(state);
+    }
+
+    private void installFilter(Path state) throws IOException {
+        var all = new ArrayList<FilterResource>();
+        all.add(
+                new FilterResource.Skeleton(
+                        new TreeSet<>(List.of("ipsec0", "ipsec1")),
+                        new TreeSet<>(List.of("cni0", "selvedge0")),
+                        7946,
+                        7948,
+                        2551,
+                        0,
+                        false,
+                        new TreeSet<>(),
+                        new TreeSet<>()));
+        all.add(new FilterResource.Services(Cidr.parse("10.100.0.0/24")));
+        for (var family :
+                List.of(
+                        "10.244.0.0/16 100.71.0.0/16 10.96.0.0/16 10.244.1.0/24 10.244.2.0/24",
+                        "fd44::/48 fd71::/112 fd96::/112 fd44:0:0:1::/64 fd44:0:0:2::/64")) {
+            var cidrs = Stream.of(family.split(" ", -1)).map(Cidr::parse).toList();
+            var own = cidrs.get(3);
+            all.addAll(
+                    List.of(
+                            new FilterResource.Cluster(cidrs.get(0)),
+                            new FilterResource.Fabric(cidrs.get(1)),
+                            new FilterResource.Services(cidrs.get(2)),
+                            new FilterResource.OwnPods(own),
+                            new FilterResource.Pair(own, own),
+                            new FilterResource.Pair(own, cidrs.get(4)),
+                            new FilterResource.Pair(cidrs.get(4), own)));
+        }
+        new NftDriver(node.commands(), state)
+                .apply(
+                        new Diff<>(
+                                new TreeSet<>(),
+                                all.stream()
+                                        .map(each ->
+                                                new Planned<>(
+                                                        each,
+                                                        new Reason(
+                                                                "required by a test", List.of())))
+                                        .toList()));
+    }
+
+    private void startEchoServers(NetworkNamespace namespace, String... addresses) {
+        Stream.of(addresses)
+                .forEach(address -> servers.add(namespace.inside(() -> new EchoServer(address))));
+    }
+
+    private static void ip(NetworkNamespace namespace, String lines) {
+        namespace.exec("ip -batch -", lines);
+    }
+
+    private List<NetworkNamespace> all() {
+        return List.of(node, pod, secondPod, peer, lan);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (var server : servers) {
+            server.close();
+        }
+        all().forEach(NetworkNamespace::close);
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.WaitOption;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.LinkedHashMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The base class of the commands that diagnose connectivity between the pods of two nodes. */
+abstract class ConnectivityCommand implements Callable<Integer> {
+    @SuppressWarnings("NullAway.Init") // creating a default value would initialize picocli
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin private final FabricApi api;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "A",
+            description =
+                    "Source node, given by name, by fabric address or by the address of one"
+                            + " of its pods.")
+    private String from = "";
+
+    @Parameters(
+            index = "1",
+            paramLabel = "B",
+            description = "Destination node, given in the same way as A.")
+    private String to = "";
+
+    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private WaitOption waitOption = new WaitOption();
+
+    ConnectivityCommand(FabricApi api) {
+        this.api = api;
+    }
+
+    /** Formats a response for humans. Every line ends with a newline. */
+    abstract String text(JsonView answer);
+
+    /**
+     * Formats what the final response adds to the preliminary response. Returns an empty string if
+     * nothing has changed.
+     */
+    abstract String formatUpdate(JsonView first, JsonView last);
+
+    @Override
+    public Integer call() throws IOException {
+        return print(spec.commandLine().getOut()).code();
+    }
+
+    /**
+     * Configures this command from fast-path arguments, as picocli would have, and returns the
+     * action that runs it.
+     */
+    final FastPathArgs.Action answer(FastPathArgs arguments) {
+        from = arguments.nodes().getFirst();
+        to = arguments.nodes().getLast();
+        output = OutputOption.of(arguments.json());
+        waitOption = WaitOption.of(arguments.noWait());
+        return this::print;
+    }
+
+    private ExitCode print(PrintWriter out) throws IOException {
+        var parameters = new LinkedHashMap<String, String>();
+        parameters.put("from", from);
+        parameters.put("to", to);
+        var first =
+                output.isJson() && waitOption.waits()
+                        ? new JsonView(api.query("explain", parameters))
+                        : WaitOption.quickQuery(api, "explain", parameters);
+        output.print(out, () -> text(withNodeNames(first)), first::fields);
+        if (output.isJson() || !waitOption.reportPending(out, first)) {
+            return code(first);
+        }
+        var last = new JsonView(api.query("explain", parameters));
+        var update = formatUpdate(withNodeNames(first), withNodeNames(last));
+        out.print(update.isEmpty() ? "the result has not changed\n" : update);
+        out.flush();
+        return code(last);
+    }
+
+    /**
+     * Returns the exit code for a response. If a node did not respond, the result is unknown and
+     * the command does not report success.
+     */
+    private static ExitCode code(JsonView answer) {
+        if (answer.object("broken") != null) {
+            return ExitCode.FAILED;
+        }
+        return isComplete(answer) ? ExitCode.DONE : ExitCode.UNREACHABLE;
+    }
+
+    static boolean isComplete(JsonView answer) {
+        return answer.texts("pending").isEmpty()
+                && answer.objects("paths").stream()
+                        .allMatch(direction -> direction.text("problem").isEmpty());
+    }
+
+    /** Returns the response with the record subjects of both nodes replaced by the node names. */
+    private static JsonView withNodeNames(JsonView answer) {
+        var subjects = answer.texts("subjects");
+        return answer.mapStrings(text ->
+                text.replace(subjects.getFirst(), answer.text("from"))
+                        .replace(subjects.getLast(), answer.text("to")));
+    }
+
+    static String title(JsonView direction) {
+        return "%s to %s".formatted(direction.text("from"), direction.text("to"));
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.JsonView;
+import io.selvedge.cli.support.OutputOption;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/**
+ * Implements {@code selvedge dns-log}, which streams the queries that the local DNS server answers.
+ */
+@Command(
+        name = "dns-log",
+        description =
+                "Stream the queries that the local node's DNS server answers. The"
+                        + " server only logs queries while this command runs.",
+        footer = {"  selvedge dns-log", "  selvedge dns-log --seconds 60 -o json"})
+public final class DnsLogCommand implements Callable<Integer> {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final String ROW_FORMAT = "%-19s  %-15s  %-3s  %-8s  %-8s  %-5s  %s%n";
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private final NodeSocketClient node = new NodeSocketClient();
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "N",
+            description = "Number of seconds to run (default: 10).")
+    private int seconds = 10;
+
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Override
+    public Integer call() throws IOException {
+        if (seconds < 1) {
+            throw new CommandException(
+                    ExitCode.USAGE, "--seconds must be at least 1, but is %d".formatted(seconds));
+        }
+        var out = spec.commandLine().getOut();
+        var seen = queriesFrom(0);
+        long next = seen.isEmpty() ? 0 : seen.getLast().number("number") + 1;
+        if (!output.isJson()) {
+            out.printf(ROW_FORMAT, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME")
+                    .flush();
+        }
+        for (long polls = Duration.ofSeconds(seconds).dividedBy(POLL_INTERVAL);
+                polls > 0;
+                polls--) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            for (var query : queriesFrom(next)) {
+                if (next > 0 && query.number("number") > next) {
+                    spec.commandLine()
+                            .getErr()
+                            .printf(
+                                    "(%d queries were skipped because they arrived too fast)%n",
+                                    query.number("number") - next)
+                            .flush();
+                }
+                next = query.number("number") + 1;
+                out.print(
+                        output.isJson()
+                                ? query.line() + "\n"
+                                : ROW_FORMAT.formatted(
+                                        JsonView.time(Instant.now()),
+                                        query.text("client"),
+                                        query.text("protocol"),
+                                        query.text("rcode"),
+                                        query.text("origin"),
+                                        query.text("type"),
+                                        query.text("name")));
+            }
+            out.flush();
+        }
+        return ExitCode.DONE.code();
+    }
+
+    private List<JsonView> queriesFrom(long number) throws IOException {
+        return new JsonView(
+                        node.query(
+                                "dns-log",
+                                new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))
+                .objects("dns-log");
+    }
+}

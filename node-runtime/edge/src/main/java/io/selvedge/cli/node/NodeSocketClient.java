@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli.node;
+
+import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.FabricApi;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.socket.LineClient;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * A client that queries the node agent on this host through its Unix domain socket. Also a picocli
+ * mixin with the options that locate the socket.
+ */
+public final class NodeSocketClient implements FabricApi {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String SOCKET_ENV = "SELVEDGE_SOCKET";
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "Configuration file of the local node to query (default:"
+                            + " /etc/selvedge/node.conf).")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--socket",
+            paramLabel = "FILE",
+            defaultValue = "${env:" + SOCKET_ENV + "}",
+            description =
+                    "Socket of the local node to query: node.sock in its data-dir. Can also"
+                            + " be set with SELVEDGE_SOCKET.")
+    private @Nullable Path socket;
+
+    private final Path defaultConfig;
+
+    public NodeSocketClient() {
+        this(NodeSettings.DEFAULT_FILE);
+    }
+
+    /** Creates a client for the node that the fast-path arguments select. */
+    public NodeSocketClient(FastPathArgs name) {
+        this();
+        config = path(name.targetOptions().get("--config"));
+        socket = path(name.targetOptions().getOrDefault("--socket", System.getenv(SOCKET_ENV)));
+    }
+
+    private static @Nullable Path path(@Nullable String text) {
+        return text == null ? null : Path.of(text);
+    }
+
+    /**
+     * Creates a client with a different default node.
+     *
+     * @param defaultConfig the configuration file to use if no option selects a node
+     */
+    public NodeSocketClient(Path defaultConfig) {
+        this.defaultConfig = defaultConfig;
+    }
+
+    @Override
+    public Map<?, ?> query(String name, SequencedMap<String, String> parameters)
+            throws IOException {
+        var path =
+                path().orElseThrow(() ->
+                        new CommandException(
+                                ExitCode.USAGE,
+                                ("%s does not exist: specify the node's"
+                                                + " configuration file with --config")
+                                        .formatted(defaultConfig)));
+        return query(path, name, parameters);
+    }
+
+    /**
+     * Returns the socket of the node that the options select, or else that of the installed node.
+     * Returns empty if there is neither.
+     */
+    public Optional<Path> path() {
+        if (config == null && socket != null) {
+            return Optional.of(socket);
+        }
+        return config == null && !Files.exists(defaultConfig)
+                ? Optional.empty()
+                : Optional.of(NodeSettings.socketOf(config == null ? defaultConfig : config));
+    }
+
+    /** Sends a query to the node that listens on the given socket and returns the response body. */
+    public static Map<?, ?> query(Path socket, String name, SequencedMap<String, String> parameters)
+            throws IOException {
+        return line(socket, name + " " + String.join(" ", parameters.values()));
+    }
+
+    /**
+     * Sends a raw request line and returns the response body.
+     *
+     * @throws CommandException if the node is unreachable or responds with a status other than HTTP
+     *     200
+     */
+    public static Map<?, ?> line(Path socket, String line) throws IOException {
+        try {
+            var answer = JSON.std.mapFrom(new LineClient(socket, TIMEOUT).request(line));
+            if (answer.get("status") instanceof Integer status
+                    && answer.get("body") instanceof Map<?, ?> body) {
+                return FabricApi.body(status, body);
+            }
+            throw new CommandException(
+                    ExitCode.REFUSED, "%s: %s".formatted(socket, answer.get("error")));
+        } catch (ConnectException unreachable) {
+            throw new CommandException(
+                    ExitCode.UNREACHABLE,
+                    ("cannot connect to %s: check that the node agent is running and"
+                                    + " that you are root (%s)")
+                            .formatted(socket, unreachable.getMessage()),
+                    unreachable);
+        }
+    }
+}

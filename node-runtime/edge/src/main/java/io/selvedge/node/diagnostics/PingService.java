@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import io.selvedge.explain.Explainer;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Subject;
+import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.diagnostics.PeerRequest.Echo;
+import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs pings from the pod network of one node to a pod of another node, delegating to the source
+ * node if it is remote. Thread-safe.
+ */
+final class PingService {
+    private static final String PROBLEM = "problem";
+    private static final String MILLISECONDS = "milliseconds";
+
+    /**
+     * The packet counts of the successive rounds of a connectivity check. One reply is conclusive,
+     * but one lost packet is not.
+     */
+    private static final List<Integer> ROUND_COUNTS = List.of(1, 2);
+
+    private final RemoteNodeClient remoteNodes;
+    private final DiagnosticsService.EchoSender pods;
+    private final NodeNameResolver nodeResolver;
+
+    /**
+     * The running connectivity checks. Identical concurrent requests share one check, because a
+     * node only handles a few queries at a time.
+     */
+    private final Map<CheckKey, CompletableFuture<Optional<Boolean>>> runningChecks =
+            new HashMap<>();
+
+    private record CheckKey(Subject from, IpAddress target) {}
+
+    PingService(
+            RemoteNodeClient remoteNodes,
+            DiagnosticsService.EchoSender pods,
+            NodeNameResolver nodeResolver) {
+        this.remoteNodes = remoteNodes;
+        this.pods = pods;
+        this.nodeResolver = nodeResolver;
+    }
+
+    /** Runs a ping and returns the result in the format of {@code ping.schema.json}. */
+    Map<String, @Nullable Object> ping(ViewAndPlan state, String from, String to, int count) {
+        var one = nodeResolver.node(state, from);
+        var other = nodeResolver.node(state, to);
+        var self = state.plan().self();
+        if (!one.equals(self) && !DiagnosticsService.isCloud(state, self)) {
+            throw new QueryException(
+                    403,
+                    ("%s only accepts ping requests from cloud nodes: run the"
+                                    + " command on a cloud node")
+                            .formatted(DiagnosticsService.name(state, one)));
+        }
+        var named = Explainer.address(to);
+        var target = named == null ? target(state, one, other) : named;
+        var reply = sendPings(state, one, new Echo(target, count));
+        if (!reply.text(PROBLEM).isEmpty()) {
+            throw new QueryException(503, reply.text(PROBLEM));
+        }
+        var body = new LinkedHashMap<String, @Nullable Object>();
+        body.put("from", DiagnosticsService.name(state, one));
+        body.put("to", DiagnosticsService.name(state, other));
+        body.put("address", target.toString());
+        body.put(MILLISECONDS, reply.numbers(MILLISECONDS));
+        return body;
+    }
+
+    /**
+     * Checks whether packets currently pass between two nodes. The result is empty if the check
+     * cannot be run.
+     */
+    CompletableFuture<Optional<Boolean>> check(ViewAndPlan state, Subject one, Subject other) {
+
+        var self = state.plan().self();
+        var from = other.equals(self) ? other : one;
+        return check(state, from, target(state, from, from.equals(one) ? other : one));
+    }
+
+    /**
+     * Checks whether an address answers pings from the pod network of the given node. The result is
+     * empty if the check cannot be run.
+     */
+    synchronized CompletableFuture<Optional<Boolean>> check(
+            ViewAndPlan state, Subject from, IpAddress target) {
+        runningChecks.values().removeIf(CompletableFuture::isDone);
+        Executor executor = work -> Thread.ofVirtual().name("look").start(work);
+        return runningChecks
+                .computeIfAbsent(
+                        new CheckKey(from, target),
+                        _ ->
+                                CompletableFuture.supplyAsync(
+                                        () -> runCheck(state, from, target), executor))
+                .copy();
+    }
+
+    private Optional<Boolean> runCheck(ViewAndPlan state, Subject from, IpAddress target) {
+        var self = state.plan().self();
+        if (!from.equals(self) && !DiagnosticsService.isCloud(state, self)) {
+            return Optional.empty();
+        }
+        for (var count : ROUND_COUNTS) {
+            var reply = sendPings(state, from, new Echo(target, count));
+            if (!reply.text(PROBLEM).isEmpty()) {
+                return Optional.empty();
+            }
+            if (reply.numbers(MILLISECONDS).stream().anyMatch(each -> each >= 0)) {
+                return Optional.of(true);
+            }
+        }
+        return Optional.of(false);
+    }
+
+    /**
+     * Sends echo requests from the local node, and returns the round-trip times or a problem as
+     * JSON fields.
+     */
+    Map<String, Object> echo(ViewAndPlan state, Echo request) {
+        var own = DiagnosticsService.grant(state, state.plan().self());
+        var address = request.to();
+        if (Explainer.find(state.view(), address.toString()) == null
+                && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))) {
+            return Map.of(
+                    PROBLEM,
+                    ("%s does not know a node or pod with the address %s: the two"
+                                    + " nodes share no Community")
+                            .formatted(own.name(), address));
+        }
+        try {
+            var source =
+                    own.podCidrs().isEmpty() || cloud(state).usesForeignCni(own)
+                            ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
+                            : null;
+            return Map.of(MILLISECONDS, pods.echo(source, address, request.count()));
+        } catch (IOException failed) {
+            return Map.of(
+                    PROBLEM, own.name() + " failed to send the pings: " + failed.getMessage());
+        }
+    }
+
+    private UntrustedReply sendPings(ViewAndPlan state, Subject from, Echo request) {
+        return from.equals(state.plan().self())
+                ? new UntrustedReply(echo(state, request))
+                : remoteNodes
+                        .query(
+                                state,
+                                from,
+                                request,
+                                answer -> answer,
+                                reason ->
+                                        new UntrustedReply(
+                                                Map.of(
+                                                        PROBLEM,
+                                                        DiagnosticsService.name(state, from)
+                                                                + " "
+                                                                + reason)))
+                        .toCompletableFuture()
+                        .join();
+    }
+
+    /**
+     * Returns the address of the destination node's probe pod, or its fabric address if no probe
+     * address is usable.
+     */
+    private static IpAddress target(ViewAndPlan state, Subject from, Subject to) {
+        var destination = DiagnosticsService.grant(state, to);
+        var sourceCidrs = DiagnosticsService.grant(state, from).podCidrs();
+        return cloud(state).probeAddresses(destination).stream()
+                .filter(probe -> sourceCidrs.stream().anyMatch(own -> own.isV6() == probe.isV6()))
+                .findFirst()
+                .orElse(destination.fabricAddress());
+    }
+
+    private static CloudNetwork cloud(ViewAndPlan state) {
+        var settings = state.view().settings();
+        return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
+    }
+}

@@ -1,0 +1,556 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.PacketTrace;
+import io.selvedge.driver.nft.PacketTrace.Drop;
+import io.selvedge.driver.nft.PacketTrace.Flow;
+import io.selvedge.driver.nft.PacketTrace.FlowResult;
+import io.selvedge.driver.nft.PacketTrace.Results;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.health.UnreachablePeer.Kind;
+import io.selvedge.node.paths.IkeProber;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.PeerHealth.Fault;
+import io.selvedge.paths.PeerHealth.Step;
+import io.selvedge.plan.FilterResource.Pair;
+import io.selvedge.plan.IkeWorker;
+import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Diagnoses why peers are unreachable by finding the first point on each path that stops packets.
+ * Handles several peers at once and blocks for up to three seconds while it sends and traces test
+ * packets.
+ */
+final class PathDiagnoser {
+
+    /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
+    private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
+
+    private static final List<String> CONNTRACK =
+            List.of(
+                    "sysctl",
+                    "-n",
+                    "net.netfilter.nf_conntrack_count",
+                    "net.netfilter.nf_conntrack_max");
+
+    private final CommandRunner host;
+    private final PacketTrace trace;
+    private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
+
+    /** Sends test packets, and blocks until they have been sent or have timed out. */
+    @FunctionalInterface
+    private interface SendTask {
+        void send() throws IOException;
+    }
+
+    /**
+     * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, any
+     * rule that drops the pods' neighbour discovery, and the state of the peers' IKE endpoints.
+     */
+    private record Evidence(
+            Results trails,
+            Set<String> tunnels,
+            @Nullable Drop discovery,
+            Set<IpAddress> ikeAddresses,
+            Set<IpAddress> unroutable,
+            Set<IkeEndpoint> responding) {}
+
+    /**
+     * An unreachable peer, with the details that its fault message needs.
+     *
+     * @param localCidr the source of the affected packets, as written in a firewall rule
+     * @param remoteCidr the destination of the affected packets
+     * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if
+     *     the other end initiates
+     * @param ports the UDP ports on which that daemon must respond
+     */
+    private record Case(
+            UnreachablePeer unreachable,
+            String localCidr,
+            String remoteCidr,
+            List<IpAddress> ikeAddresses,
+            List<Integer> ports) {
+        ProbeTarget probeTarget() {
+            return unreachable.probeTarget();
+        }
+
+        Kind kind() {
+            return unreachable.kind();
+        }
+
+        /**
+         * Returns whether the tunnel is only for control traffic, so that the cloud's own CNI must
+         * deliver the probes.
+         */
+        boolean isWithinCloud() {
+            return unreachable.peer().daemon() == Daemon.RELAY
+                    && unreachable.peer().routes().stream()
+                            .noneMatch(route -> route.to().contains(probeTarget().target()));
+        }
+
+        /**
+         * Returns whether test packets can be traced to find where they are dropped. Returns false
+         * if the problem is a missing tunnel.
+         */
+        boolean isTraceable() {
+            return switch (kind()) {
+                case TUNNEL, DIRECT_PATH -> false;
+                case PING, TCP, UDP -> true;
+            };
+        }
+
+        /**
+         * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule
+         * covers all pods.
+         */
+        static Case of(UnreachablePeer unreachable, Plan plan) {
+            var from = unreachable.probeTarget().from().source();
+            var to = unreachable.probeTarget().target();
+            var endpoints = endpoints(unreachable.peer(), plan);
+            var ikeAddresses =
+                    endpoints.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
+            var ports =
+                    endpoints.stream()
+                            .findFirst()
+                            .map(Connection::remotePorts)
+                            .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
+            for (var planned : plan.filter().values()) {
+                if (planned.resource() instanceof Pair(var localCidr, var remoteCidr)
+                        && localCidr.contains(from)
+                        && remoteCidr.contains(to)) {
+                    return new Case(
+                            unreachable,
+                            localCidr.toString(),
+                            remoteCidr.toString(),
+                            ikeAddresses,
+                            ports);
+                }
+            }
+            return new Case(unreachable, from.toString(), to.toString(), ikeAddresses, ports);
+        }
+
+        /**
+         * Returns the connection to the peer, or the connections to the relays if no direct tunnel
+         * is planned.
+         */
+        private static List<Connection> endpoints(PeerPlan peer, Plan plan) {
+            var own = peer.overUdp();
+            return own != null
+                    ? List.of(own)
+                    : plan.peers().values().stream()
+                            .filter(each -> each.daemon() == Daemon.RELAY)
+                            .map(PeerPlan::overUdp)
+                            .filter(Objects::nonNull)
+                            .toList();
+        }
+
+        String describePorts() {
+            return "UDP "
+                    + ports.stream().map(String::valueOf).collect(Collectors.joining(" and "));
+        }
+    }
+
+    /**
+     * Creates a diagnoser.
+     *
+     * @param ikeProbers creates an IKE prober for each diagnosis, given a listener for the replies
+     */
+    PathDiagnoser(CommandRunner host, Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers) {
+        this.host = host;
+        this.trace = new PacketTrace(host);
+        this.ikeProbers = ikeProbers;
+    }
+
+    /**
+     * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which
+     * no cause was found are omitted.
+     */
+    Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
+        var cases = unreachablePeers.stream().map(each -> Case.of(each, plan)).toList();
+        var tunnels =
+                new TreeSet<String>(IkeWorker.areEnabled(plan) ? IkeWorker.DEVICES : List.of());
+        plan.peers()
+                .values()
+                .forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
+        var flows = new HashSet<Flow>();
+        var ikeAddresses = new TreeSet<IpAddress>();
+        for (var each : cases) {
+            ikeAddresses.addAll(each.ikeAddresses());
+            if (each.isTraceable()) {
+                flows.add(each.probeTarget().outbound());
+                flows.add(each.probeTarget().outbound().reversed());
+            }
+        }
+        Set<IkeEndpoint> responding = ConcurrentHashMap.newKeySet();
+        try (var ikeProber = ikeProbers.apply(responding::add)) {
+            var trails = trace.trace(flows, () -> send(cases, ikeProber));
+            var discovery =
+                    plan.cni().values().stream()
+                            .flatMap(pods ->
+                                    Stream.ofNullable(
+                                            trails.discovery().get(pods.resource().bridge())))
+                            .findFirst()
+                            .orElse(null);
+            var evidence =
+                    new Evidence(
+                            trails,
+                            tunnels,
+                            discovery,
+                            ikeAddresses,
+                            unroutable(ikeAddresses),
+                            responding);
+            var found = new TreeMap<String, Fault>();
+            for (var each : cases) {
+                var fault = fault(each, evidence);
+                if (fault != null) {
+                    found.put(each.unreachable().key(), fault);
+                }
+            }
+            return found;
+        }
+    }
+
+    private static void send(List<Case> cases, IkeProber ikeProber) {
+        cases.stream()
+                .flatMap(each ->
+                        each.ikeAddresses().stream()
+                                .flatMap(address ->
+                                        each.ports().stream()
+                                                .map(port -> new IkeEndpoint(address, port))))
+                .distinct()
+                .forEach(ikeProber::probe);
+
+        var pinged = new LinkedHashMap<ProbeSource, List<IpAddress>>();
+        var connected = new LinkedHashMap<ProbeSource, List<IpAddress>>();
+        for (var each : cases) {
+            var probeTarget = each.probeTarget();
+            switch (each.kind()) {
+                case TUNNEL, DIRECT_PATH -> {}
+                case PING ->
+                        pinged.computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
+                                .add(probeTarget.target());
+                case TCP, UDP ->
+                        connected
+                                .computeIfAbsent(probeTarget.from(), _ -> new ArrayList<>())
+                                .add(probeTarget.target());
+            }
+        }
+        pinged.forEach((from, targets) -> sendAsync(() -> ping(from, targets)));
+        connected.forEach((from, targets) ->
+                sendAsync(() -> TcpUdpProbe.unanswered(from.commands(), targets)));
+    }
+
+    private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                "fping",
+                                "--quiet",
+                                "--count=4",
+                                "--period=250",
+                                "--interval=1",
+                                "--src=" + from.source()));
+        targets.forEach(target -> command.add(target.toString()));
+        from.commands().attempt(Map.of(), "", command);
+    }
+
+    private static void sendAsync(SendTask task) {
+        Thread.ofVirtual()
+                .name("sender")
+                .start(() -> {
+                    try {
+                        task.send();
+                    } catch (IOException unsent) {
+                        // The trace then shows no packet, which is reported as a fault.
+                    }
+                });
+    }
+
+    private @Nullable Fault fault(Case problem, Evidence evidence) throws IOException {
+        var probeTarget = problem.probeTarget();
+        if (problem.kind() == Kind.DIRECT_PATH) {
+            var end = underlayFault(problem, evidence);
+            return end == null ? null : relayedFault(end.message());
+        }
+        var discovery = evidence.discovery();
+        if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
+            return new Fault(
+                    Step.FIREWALL,
+                    ("IPv6 neighbour discovery of pods is dropped on this host by"
+                                    + " %s; to allow it, run: nft insert rule %s %s icmpv6 type '{"
+                                    + " nd-neighbor-solicit, nd-neighbor-advert }' accept")
+                            .formatted(discovery, discovery.table(), discovery.chain()));
+        }
+        if (problem.isTraceable()) {
+            var outbound = probeTarget.outbound();
+            var out = evidence.trails().of(outbound);
+            if (!out.seen()) {
+                return new Fault(
+                        Step.NODE,
+                        "failed to send probes from %s; run '%s' to see why"
+                                .formatted(probeTarget.from().source(), routeCommand(probeTarget)));
+            }
+            if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
+                return new Fault(
+                        Step.REMOTE,
+                        ("the cloud's own CNI routes packets to the peer through %s,"
+                                        + " but no reply arrives; check that the peer's host is up"
+                                        + " and that the CNI works on both hosts")
+                                .formatted(out.device()));
+            }
+            if (out.device() != null && !evidence.tunnels().contains(out.device())) {
+                return new Fault(
+                        Step.ROUTE,
+                        ("packets to the peer are routed to %s instead of a tunnel,"
+                                        + " by a route or rule that Selvedge does not manage; run 'ip"
+                                        + " rule' and 'ip route get %s' to find it")
+                                .formatted(out.device(), probeTarget.target()));
+            }
+            if (!out.left() || out.dropped() != null) {
+                return localFault(
+                        out, "to the peer", outbound, problem.localCidr(), problem.remoteCidr());
+            }
+            var back = evidence.trails().of(outbound.reversed());
+            // Inbound packets that are delivered are not replies, but the peer's own probes or
+            // rejections.
+            if (back.seen() && (!back.left() || back.dropped() != null)) {
+                return localFault(
+                        back,
+                        "from the peer",
+                        outbound.reversed(),
+                        problem.remoteCidr(),
+                        problem.localCidr());
+            }
+        }
+        return underlayFault(problem, evidence);
+    }
+
+    static Fault protocolFault(Kind lost) {
+        return new Fault(
+                Step.REMOTE,
+                ("the peer responds to ping but not to %s; check the firewall and"
+                                + " run selvedge doctor on the peer's host")
+                        .formatted(lost));
+    }
+
+    static Fault relayedFault(String reason) {
+        return new Fault(
+                Step.RELAYED,
+                "traffic uses the relay because the planned direct path is not established: "
+                        + reason);
+    }
+
+    /**
+     * Returns the fault that stops the tunnel's own IKE and ESP packets, checking this host first.
+     * Returns null if there is no evidence.
+     */
+    private static @Nullable Fault underlayFault(Case problem, Evidence evidence) {
+        if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
+            for (var dropped : evidence.trails().droppedIke().entrySet()) {
+                var endpoints = dropped.getKey();
+                // A peer that initiates can connect from any address, so it cannot be distinguished
+                // from a port scanner.
+                if (problem.ikeAddresses().isEmpty()
+                        || problem.ikeAddresses().contains(endpoints.to())
+                        || problem.ikeAddresses().contains(endpoints.from())) {
+                    return new Fault(
+                            Step.FIREWALL,
+                            ("IKE packets from %s to %s are dropped on this host by"
+                                            + " %s; if this is the peer's traffic, add a rule to that"
+                                            + " chain that accepts %s in both directions")
+                                    .formatted(
+                                            endpoints.from(),
+                                            endpoints.to(),
+                                            dropped.getValue(),
+                                            problem.describePorts()));
+                }
+            }
+            // A peer that initiates uses the same local uplink as the other tunnels.
+            Collection<IpAddress> endpoints =
+                    problem.ikeAddresses().isEmpty()
+                            ? evidence.ikeAddresses()
+                            : problem.ikeAddresses();
+            if (!endpoints.isEmpty() && evidence.unroutable().containsAll(endpoints)) {
+                return new Fault(
+                        Step.ROUTE,
+                        ("this host has no route to the tunnel endpoint %s;"
+                                        + " configure an address and a default route on its uplink")
+                                .formatted(endpoints.iterator().next()));
+            }
+        }
+        return switch (problem.kind()) {
+            case TUNNEL ->
+                    new Fault(
+                            Step.TUNNEL,
+                            "no tunnel is established: " + describeIkeStatus(problem, evidence));
+            // A responder that drops none of the peer's packets has no evidence of the cause.
+            case DIRECT_PATH ->
+                    problem.ikeAddresses().isEmpty()
+                            ? null
+                            : new Fault(Step.TUNNEL, describeDirectFailure(problem, evidence));
+            case PING ->
+                    new Fault(
+                            Step.REMOTE,
+                            "packets leave through the tunnel but no reply arrives: "
+                                    + (problem.ikeAddresses().isEmpty()
+                                            ? "run selvedge doctor on the peer's host"
+                                            : describeIkeStatus(problem, evidence)));
+            case TCP, UDP -> protocolFault(problem.kind());
+        };
+    }
+
+    /**
+     * Describes why a direct tunnel cannot be established. The peer is known to be running, because
+     * it responds through the relay.
+     */
+    private static String describeDirectFailure(Case problem, Evidence evidence) {
+        return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
+                ? describeIkeStatus(problem, evidence)
+                : ("no response from %s; allow %s in the peer's firewall and in the"
+                                + " network between the two nodes")
+                        .formatted(joined(problem.ikeAddresses()), problem.describePorts());
+    }
+
+    private static String joined(Collection<IpAddress> ikeAddresses) {
+        return ikeAddresses.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    }
+
+    private static String describeIkeStatus(Case problem, Evidence evidence) {
+        if (problem.ikeAddresses().isEmpty()) {
+            return "no packets have arrived from the peer; it is down or cannot reach this host";
+        }
+        var addresses = joined(problem.ikeAddresses());
+        boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
+        boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
+        if (ikePortOpen && natPortOpen) {
+            return "the IKE daemon at %s responds; run selvedge doctor on the peer's host"
+                    .formatted(addresses);
+        }
+        return ikePortOpen || natPortOpen
+                ? "UDP port %d at %s responds but port %d does not; allow both ports"
+                        .formatted(
+                                ikePortOpen ? Connection.IKE_PORT : Connection.NAT_PORT,
+                                addresses,
+                                ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT)
+                : "no response from %s; the peer is down, or %s %s blocked"
+                        .formatted(
+                                addresses,
+                                problem.describePorts(),
+                                problem.ports().size() == 1 ? "is" : "are");
+    }
+
+    private static boolean isOpen(Case problem, Evidence evidence, int port) {
+        return problem.ikeAddresses().stream()
+                .anyMatch(
+                        address -> evidence.responding().contains(new IkeEndpoint(address, port)));
+    }
+
+    private Fault localFault(
+            FlowResult trail, String direction, Flow flow, String sender, String receiver)
+            throws IOException {
+        if (trail.dropped() != null) {
+            return new Fault(
+                    Step.FIREWALL,
+                    ("packets %s are dropped on this host by %s; to allow them in"
+                                    + " both directions, run: %s")
+                            .formatted(
+                                    direction,
+                                    trail.dropped(),
+                                    trail.dropped().allowCommand(sender, receiver)));
+        }
+        var connections = conntrackUsageIfFull(host.attempt(Map.of(), "", CONNTRACK).stdout());
+        if (connections != null) {
+            return new Fault(
+                    Step.NODE,
+                    ("the conntrack table on this host is full (%s entries), so new"
+                                    + " connections are dropped; increase"
+                                    + " net.netfilter.nf_conntrack_max")
+                            .formatted(connections));
+        }
+        var legacy = trail.forwarded() ? legacyTables(flow.from().isV6()) : "";
+        if (!legacy.isEmpty()) {
+            return new Fault(
+                    Step.FIREWALL,
+                    ("packets %s are dropped on this host by iptables-legacy (tables"
+                                    + " %s); add an iptables-legacy rule that accepts traffic from %s"
+                                    + " to %s")
+                            .formatted(direction, legacy, sender, receiver));
+        }
+        return new Fault(
+                Step.ROUTE,
+                ("this host does not forward packets %s; check 'ip rule', '%s', 'ip"
+                                + " xfrm policy' and the forwarding and rp_filter sysctls of its"
+                                + " interfaces")
+                        .formatted(direction, flow.routeGet(trail.inputDevice())));
+    }
+
+    /**
+     * Returns the command line that shows the route of a probe in the network namespace from which
+     * the probe is sent.
+     */
+    private static String routeCommand(ProbeTarget probeTarget) {
+        var line = new ArrayList<>(probeTarget.from().commands().prefix());
+        line.add(probeTarget.outbound().routeGet(null));
+        return String.join(" ", line);
+    }
+
+    /**
+     * Returns the conntrack usage as "count of maximum" if the table is at least 90% full,
+     * otherwise null.
+     */
+    static @Nullable String conntrackUsageIfFull(String sysctls) {
+        var values = sysctls.lines().map(String::strip).map(Long::valueOf).toList();
+        return values.size() == 2 && values.getFirst() >= values.getLast() * 9 / 10
+                ? "%d of %d".formatted(values.getFirst(), values.getLast())
+                : null;
+    }
+
+    /**
+     * Returns the names of the iptables-legacy tables, which nftables tracing cannot see, or an
+     * empty string if there are none.
+     */
+    private String legacyTables(boolean v6) throws IOException {
+        var names = "/proc/net/%s_tables_names".formatted(v6 ? "ip6" : "ip");
+        var output = host.attempt(Map.of(), "", List.of("cat", names)).stdout();
+        return String.join(", ", output.strip().split("\\s+", -1));
+    }
+
+    /** Returns the given addresses to which this host has no route. */
+    private Set<IpAddress> unroutable(Set<IpAddress> addresses) throws IOException {
+        var ordered = List.copyOf(addresses);
+        var lines = ordered.stream().map(each -> "route get " + each + "\n");
+        var answer =
+                host.attempt(
+                        Map.of(),
+                        lines.collect(Collectors.joining()),
+                        List.of("ip", "-force", "-batch", "-"));
+        return FAILED_COMMAND
+                .matcher(answer.stderr())
+                .results()
+                .map(failed -> ordered.get(Integer.parseInt(failed.group(1)) - 1))
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * A TCP connection that transports IKE and ESP datagrams (RFC 9329, sections 3 and 4). The client
+ * first sends a fixed prefix, and each datagram is preceded by its length. One thread may read
+ * while another thread writes.
+ */
+final class IkeTcpStream implements Closeable {
+    /**
+     * The datagram size limit, which exceeds the size of any tunnel packet. An oversized outgoing
+     * datagram is dropped, and an oversized incoming datagram closes the connection.
+     */
+    static final int DATAGRAM_MAX = 2_048;
+
+    /**
+     * The idle time after which the connection is considered broken. IKE daemons exchange liveness
+     * checks every four seconds.
+     */
+    private static final int READ_TIMEOUT_MILLIS = 10_000;
+
+    private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+    private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
+
+    /**
+     * The size of the socket's send buffer. A larger buffer would only delay packets and hide
+     * congestion from the TCP connections inside the tunnel.
+     */
+    private static final int SEND_BUFFER_SIZE = 256 * 1024;
+
+    private final Socket socket;
+    private final DataInputStream in;
+    private final OutputStream out;
+
+    private IkeTcpStream(Socket socket) throws IOException {
+        this.socket = socket;
+        socket.setTcpNoDelay(true);
+        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+        socket.setSendBufferSize(SEND_BUFFER_SIZE);
+        this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        this.out = socket.getOutputStream();
+    }
+
+    static IkeTcpStream connect(InetSocketAddress to) throws IOException {
+        var socket = new Socket(Proxy.NO_PROXY);
+        try {
+            socket.connect(to, CONNECT_TIMEOUT_MILLIS);
+            var stream = new IkeTcpStream(socket);
+            stream.out.write(PREFIX);
+            return stream;
+        } catch (IOException failed) {
+            socket.close();
+            throw failed;
+        }
+    }
+
+    static IkeTcpStream accepted(Socket socket) throws IOException {
+        var stream = new IkeTcpStream(socket);
+        if (!Arrays.equals(stream.in.readNBytes(PREFIX.length), PREFIX)) {
+            throw new IOException(
+                    "the TCP connection does not start with the IKETCP prefix (RFC 9329)");
+        }
+        return stream;
+    }
+
+    /** Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them. */
+    void write(byte[] datagram, int length) throws IOException {
+        if (length > 1 && length < DATAGRAM_MAX) {
+            out.write(
+                    ByteBuffer.allocate(Short.BYTES + length)
+                            .putShort((short) (Short.BYTES + length))
+                            .put(datagram, 0, length)
+                            .array());
+        }
+    }
+
+    /**
+     * Blocks until the next datagram has been read, and returns it.
+     *
+     * @throws IOException if the connection is closed, times out or contains an invalid length
+     */
+    ByteBuffer read() throws IOException {
+        int length = in.readUnsignedShort() - Short.BYTES;
+        if (length < 0 || length >= DATAGRAM_MAX) {
+            throw new IOException(
+                    "invalid datagram length in the TCP stream: " + length + " bytes");
+        }
+        var datagram = new byte[length];
+        in.readFully(datagram);
+        return ByteBuffer.wrap(datagram);
+    }
+
+    @Override
+    public void close() {
+        UdpChannels.close(socket);
+    }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.paths.NatTraversalActions;
+
+/**
+ * Performs the NAT traversal and TCP encapsulation that a node needs to establish its tunnels. Not
+ * thread-safe.
+ */
+@FunctionalInterface
+public interface NatTraversal extends AutoCloseable {
+    /**
+     * Sends the requested datagrams and opens or closes sockets to match the actions. A socket that
+     * fails to open is retried on the next call.
+     */
+    void apply(NatTraversalActions actions);
+
+    @Override
+    default void close() {}
+}

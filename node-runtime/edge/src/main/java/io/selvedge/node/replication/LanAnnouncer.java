@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import io.selvedge.driver.lan.LanCipher;
+import io.selvedge.driver.lan.LanSocket;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IkeKey;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.replication.node.LanAudience;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.Collections;
+import java.util.SortedSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and receives a node's announcements on its LANs. The node also works without announcements,
+ * so failures are simply retried at the next {@link #refresh}. Not thread-safe.
+ */
+final class LanAnnouncer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);
+
+    private final NodeSettings settings;
+    private final Identity identity;
+    private final Consumer<Bytes> onAnnouncement;
+    private SortedSet<IkeKey> audience = Collections.emptySortedSet();
+    private @Nullable LanCipher cipher;
+    private @Nullable LanSocket socket;
+    private boolean warned;
+
+    LanAnnouncer(NodeSettings settings, Identity identity, Consumer<Bytes> onAnnouncement) {
+        this.settings = settings;
+        this.identity = identity;
+        this.onAnnouncement = onAnnouncement;
+    }
+
+    /**
+     * Updates from the view the set of nodes with which announcements are exchanged. The socket is
+     * not opened while that set is empty.
+     */
+    void updateView(View view) {
+        if (settings.lan() == null) {
+            return;
+        }
+        var now = LanAudience.of(identity.subject(), view);
+        if (!now.equals(audience)) {
+            audience = now;
+            cipher = cipher == null ? null : cipher.withRecipients(audience);
+            if (socket != null && cipher != null) {
+                socket.cipher(cipher);
+            }
+            refresh();
+        }
+    }
+
+    /** Opens or reopens the LAN socket if necessary, and updates it for the current interfaces. */
+    void refresh() {
+        var lanSettings = settings.lan();
+        if (lanSettings == null || (socket == null && audience.isEmpty())) {
+            return;
+        }
+        try {
+            if (socket != null && !socket.isUsable()) {
+                socket.close();
+                socket = null;
+            }
+            if (socket == null) {
+                socket =
+                        LanSocket.open(
+                                lanSettings.port(), settings.managedDevices(), onAnnouncement);
+                if (cipher == null) {
+                    cipher =
+                            LanCipher.of(identity.ikeKey(), new SecureRandom())
+                                    .withRecipients(audience);
+                }
+                socket.cipher(cipher);
+            }
+            socket.joinNewDevices();
+            warned = false;
+        } catch (IOException failed) {
+            if (!warned) {
+                LOG.atWarn()
+                        .addKeyValue("port", lanSettings.port())
+                        .log(
+                                "failed to set up LAN announcements, will retry: {}",
+                                failed.getMessage());
+            }
+            warned = true;
+        }
+    }
+
+    void announce(Bytes announcement) {
+        if (socket != null) {
+            socket.announce(announcement);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (socket != null) {
+            socket.close();
+        }
+    }
+}

@@ -1,0 +1,495 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.replication;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
+import akka.actor.typed.PreRestart;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.settings.Identity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.store.RecordFile;
+import io.selvedge.node.store.SequenceFile;
+import io.selvedge.ratelimit.KeyedLimiter;
+import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.node.FabricEffect;
+import io.selvedge.replication.node.FabricInput;
+import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ObservedEndpoint;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The actor that runs {@link RecordReplica}. It passes events to the replica, executes the
+ * resulting effects in order (disk writes before network sends), and reports every change of the
+ * view. A disk error restarts the actor.
+ */
+public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Command> {
+    private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
+
+    /** The number of gossip ticks between two status updates. */
+    private static final int STATUS_EVERY = 2;
+
+    /**
+     * The period for which a cloud node is considered reachable after its last message. It is long
+     * enough for a connector's random choice of neighbors to include this node.
+     */
+    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(30);
+
+    /**
+     * The sender key for all LAN announcements. They share one quota, because their senders are not
+     * authenticated at this point.
+     */
+    private static final String LAN = "lan";
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicationActor.class);
+
+    /** The messages that the replication actor accepts. */
+    public sealed interface Command {}
+
+    /**
+     * A gossip datagram received from a fabric address, with its arrival time according to {@link
+     * #millis}.
+     */
+    record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
+
+    /** An announcement received on the LAN. */
+    private record AnnouncementReceived(Bytes announcement) implements Command {}
+
+    /** Adds the records that the authority on this node has published. */
+    public record Publish(Collection<SignedRecord> records) implements Command {}
+
+    /** Publishes a payload in one of this node's own records. */
+    public record PublishOwn(Payload payload) implements Command {}
+
+    /** A request for all stored records that were signed with the given key. */
+    public record GetRecords(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
+            implements Command {}
+
+    /** Updates the set of peers that are currently reachable. */
+    public record UpdateReachable(SortedSet<Subject> peers) implements Command {}
+
+    /** Updates the public endpoints from which a connector sees its peers connect, by peer. */
+    public record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
+        public EndpointsObserved {
+            peers = new TreeMap<>(peers);
+        }
+    }
+
+    /**
+     * Signals that this node has stopped using its direct path to a peer and has fallen back to the
+     * relay.
+     */
+    public record FellBackToRelay(Subject peer) implements Command {}
+
+    /** Signals that the host has the node's fabric address, so the gossip socket can be bound. */
+    public record AddressAssigned(IpAddress address) implements Command {}
+
+    private record DebounceElapsed() implements Command {}
+
+    private record GossipTick() implements Command {}
+
+    private record ScanUnderlay() implements Command {}
+
+    private final TimerScheduler<Command> timers;
+    private final ViewDebouncer debouncer = new ViewDebouncer();
+    private final NodeSettings settings;
+    private final Subject self;
+    private final RecordFile file;
+    private final SequenceFile versions;
+    private final StatusRegistry statusRegistry;
+    private final AddressScanSchedule scans;
+    private final Consumer<NodeInput> core;
+    private final BiConsumer<String, String> onRejected;
+    private final InstantSource clock = MonotonicClock.CLOCK;
+    private final RandomGenerator random = new SplittableRandom();
+    private final UnderlayAddresses underlay;
+    private final RecordReplica replica;
+    private final LanAnnouncer lan;
+    private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
+    private final MailboxQuota<String> announcements = new MailboxQuota<>();
+    private final GossipTraffic traffic = new GossipTraffic();
+    private @Nullable GossipSocket socket;
+    private SortedMap<Scope, String> digests = new TreeMap<>();
+    private long digestRevision = -1;
+    private int ticks;
+
+    private ReplicationActor(
+            ActorContext<Command> context,
+            TimerScheduler<Command> timers,
+            RecordFile file,
+            NodeSettings settings,
+            Identity identity,
+            StatusRegistry statusRegistry,
+            LongSupplier changes,
+            Consumer<NodeInput> core,
+            BiConsumer<String, String> onRejected)
+            throws IOException {
+        super(context);
+        this.timers = timers;
+        this.settings = settings;
+        this.statusRegistry = statusRegistry;
+        this.scans = new AddressScanSchedule(changes);
+        this.core = core;
+        this.onRejected = onRejected;
+        this.self = identity.subject();
+        this.file = file;
+        this.versions = SequenceFile.open(settings.dataDir().resolve("sequence"));
+        statusRegistry.registerQueue("gossip", datagrams::backlog);
+        statusRegistry.registerQueue("lan", announcements::backlog);
+        var actor = context.getSelf();
+        var replays = new ReplayCache();
+        this.lan =
+                new LanAnnouncer(
+                        settings,
+                        identity,
+                        announcement -> {
+                            var now = clock.instant();
+                            if (!replays.contains(announcement, now)
+                                    && announcements.tryAcquire(LAN, announcement.size())) {
+                                replays.add(announcement, now);
+                                actor.tell(new AnnouncementReceived(announcement));
+                            }
+                        });
+        this.underlay = UnderlayAddresses.of(settings);
+        this.replica =
+                new RecordReplica(
+                        new RecordReplica.Identity(self, identity.signer(), identity.root()),
+                        loadRecords(file),
+                        versions.reserved(),
+                        new RecordVerifier(),
+                        GossipSettings.DEFAULT);
+        timers.startTimerWithFixedDelay(new GossipTick(), GossipSettings.DEFAULT.tick());
+        timers.startTimerWithFixedDelay(new ScanUnderlay(), Duration.ZERO, UNDERLAY_POLL);
+        try {
+            core.accept(
+                    new NodeInput.HostNetworkChanged(
+                            underlay.prefixes())); // Report the host's network before the first
+            // view, so that the first plan is already
+            // correct.
+        } catch (IOException unreadable) {
+            LOG.atDebug().setCause(unreadable).log("failed to read the host's network; will retry");
+        }
+        perform(replica.start(identity.records(), clock.instant(), random));
+    }
+
+    /**
+     * Creates the actor's behavior, which starts from the records on disk and the records in the
+     * enrollment directory.
+     *
+     * @param changes a counter that increases whenever the host's interfaces, addresses or routes
+     *     may have changed
+     * @param core receives each new view, and the host's network after each scan
+     * @param onRejected receives the sender and the reason for each rejected message; must not
+     *     block
+     */
+    public static Behavior<Command> create(
+            NodeSettings settings,
+            Identity identity,
+            StatusRegistry statusRegistry,
+            LongSupplier changes,
+            Consumer<NodeInput> core,
+            BiConsumer<String, String> onRejected) {
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> {
+                    var file =
+                            RecordFile.open(
+                                    settings.dataDir().resolve("records"),
+                                    new SecureRandom(),
+                                    new RecordVerifier());
+                    try {
+                        return new ReplicationActor(
+                                context,
+                                timers,
+                                file,
+                                settings,
+                                identity,
+                                statusRegistry,
+                                changes,
+                                core,
+                                onRejected);
+                    } catch (IOException | RuntimeException failed) {
+                        file.close(); // otherwise the next start would find the file locked
+                        throw failed;
+                    }
+                }));
+    }
+
+    /**
+     * Loads the stored records. Once the replica has settled, the record bodies are only on disk
+     * and no longer in memory.
+     */
+    private static RecordSet loadRecords(RecordFile file) {
+        var loaded = file.load();
+        if (loaded.report().damaged()) {
+            LOG.warn(
+                    "corrupt records were found on disk and may be missing until"
+                            + " gossip fetches them again; backup copies: {}",
+                    loaded.report().backups());
+        }
+        var records = new RecordSet(file);
+        loaded.records().forEach(records::merge);
+        return records;
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(Incoming.class, this::onDatagram)
+                .onMessage(AnnouncementReceived.class, this::onAnnouncement)
+                .onMessage(GossipTick.class, _ -> onTick())
+                .onMessage(DebounceElapsed.class, _ -> publishView(replica.view()))
+                .onMessage(
+                        Publish.class,
+                        publish -> handle(new FabricInput.Published(publish.records())))
+                .onMessage(
+                        PublishOwn.class,
+                        own -> handle(new FabricInput.LocalRecordChanged(own.payload())))
+                .onMessage(GetRecords.class, this::onGetRecords)
+                .onMessage(
+                        UpdateReachable.class,
+                        reach -> handle(new FabricInput.ReachablePeersChanged(reach.peers())))
+                .onMessage(
+                        EndpointsObserved.class,
+                        seen -> handle(new FabricInput.EndpointsObserved(seen.peers())))
+                .onMessage(
+                        FellBackToRelay.class,
+                        left -> handle(new FabricInput.DirectPathLeft(left.peer())))
+                .onMessage(AddressAssigned.class, this::onAddressAssigned)
+                .onMessage(ScanUnderlay.class, _ -> onUnderlay())
+                .onSignal(PreRestart.class, _ -> release())
+                .onSignal(PostStop.class, _ -> release())
+                .build();
+    }
+
+    private Behavior<Command> onGetRecords(GetRecords request) {
+        request.answer().complete(replica.records().recordsOf(request.writer()));
+        return this;
+    }
+
+    private Behavior<Command> onAddressAssigned(AddressAssigned assigned) {
+        if (socket == null) {
+            var actor = getContext().getSelf();
+            // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
+            var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
+            socket =
+                    GossipSocket.open(
+                            assigned.address(),
+                            settings.controlPort(),
+                            "gossip",
+                            (from, datagram) -> {
+                                var now = clock.instant();
+                                int cost = SignedDatagram.cost(datagram.size());
+                                if (!statusRegistry.floodDetector().admitGossip(from, now)
+                                        || !rates.tryTake(from, cost, now)) {
+                                    datagrams.shed();
+                                } else if (datagrams.tryAcquire(from, datagram.size())) {
+                                    actor.tell(
+                                            new Incoming(
+                                                    from, datagram, MonotonicClock.nowMillis()));
+                                }
+                            },
+                            statusRegistry.faults());
+        }
+        return this;
+    }
+
+    private Behavior<Command> onDatagram(Incoming in) throws IOException {
+        datagrams.release(in.from(), in.datagram().size());
+        traffic.received(in.datagram());
+        if (datagrams.isTooLate(
+                Duration.ofMillis(MonotonicClock.nowMillis() - in.at()),
+                () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
+            return this;
+        }
+        return handle(new FabricInput.Datagram(in.from(), in.datagram()));
+    }
+
+    private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
+        announcements.release(LAN, received.announcement().size());
+        return handle(new FabricInput.AnnouncementReceived(received.announcement()));
+    }
+
+    private Behavior<Command> onTick() throws IOException {
+        int overrun = datagrams.takeOverrun() + announcements.takeOverrun();
+        if (overrun > 0) {
+            handle(new FabricInput.QueueOverflowed(overrun));
+        }
+        handle(new FabricInput.Tick());
+        statusRegistry.heartbeats().beat("fabric");
+        if (++ticks % STATUS_EVERY == 0) {
+            publishStatus();
+        }
+        return this;
+    }
+
+    private Behavior<Command> onUnderlay() throws IOException {
+        if (!scans.isDue()) {
+            return this;
+        }
+        lan.refresh();
+        List<IpAddress> addresses;
+        try {
+            addresses = underlay.addresses();
+            core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
+        } catch (IOException unreadable) {
+            scans.failed();
+            LOG.atDebug()
+                    .setCause(unreadable)
+                    .log("failed to read the underlay addresses; will retry");
+            return this;
+        }
+        return handle(new FabricInput.UnderlayChanged(addresses));
+    }
+
+    private Behavior<Command> handle(FabricInput input) throws IOException {
+        try {
+            perform(replica.on(input, clock.instant(), random));
+            // Not called at startup, so that the record bodies are still in memory for the first
+            // input, which reads all services.
+            replica.evictBodies();
+        } catch (IOException full) {
+            statusRegistry
+                    .faults()
+                    .raise(
+                            "records",
+                            "failed to write records to disk; free up disk space: "
+                                    + full.getMessage());
+            throw full;
+        }
+        return this;
+    }
+
+    private void perform(List<FabricEffect> effects) throws IOException {
+        for (var effect : effects) {
+            switch (effect) {
+                case FabricEffect.Reserve(var upTo) -> versions.reserve(upTo);
+                case FabricEffect.Store(var records) -> {
+                    file.append(records);
+                    debouncer.stored(records.size(), MonotonicClock.nowMillis());
+                    statusRegistry.faults().clear("records");
+                }
+                case FabricEffect.Delete(var records) -> file.drop(records);
+                case FabricEffect.Send(var to, var datagram) -> send(to, datagram);
+                case FabricEffect.Announce(var announcement) -> lan.announce(announcement);
+                case FabricEffect.ViewUpdated(var view) -> onViewChanged(view);
+                case FabricEffect.ServicesUpdated(var services) ->
+                        core.accept(new NodeInput.ServicesUpdated(services));
+                case FabricEffect.PeerLeftDirectPath(var peer) ->
+                        core.accept(new NodeInput.PeerFellBackToRelay(peer));
+                case FabricEffect.Rejected(var from, var cause, var detail) -> {
+                    LOG.atDebug()
+                            .addKeyValue("from", from)
+                            .log("rejected gossip message, {}: {}", cause, detail);
+                    onRejected.accept(from, cause + ": " + detail);
+                }
+                case FabricEffect.DuplicateIdentity(var seen) ->
+                        LOG.error(
+                                "duplicate identity: another node signs records"
+                                        + " with this node's key (last version {}); stop that"
+                                        + " node, or enroll one of the two nodes again",
+                                seen);
+            }
+        }
+    }
+
+    private void onViewChanged(View view) {
+        var delay = debouncer.delay(view.grants().size(), MonotonicClock.nowMillis());
+        if (delay.isZero()) {
+            publishView(view);
+        } else if (!timers.isTimerActive(DebounceElapsed.class)) {
+            timers.startSingleTimer(DebounceElapsed.class, new DebounceElapsed(), delay);
+        }
+    }
+
+    private Behavior<Command> publishView(View view) {
+        timers.cancel(DebounceElapsed.class);
+        debouncer.published(MonotonicClock.nowMillis());
+        core.accept(new NodeInput.ViewUpdated(view));
+        lan.updateView(view);
+        publishStatus();
+        return this;
+    }
+
+    private void send(IpAddress to, Bytes datagram) {
+        if (socket != null) {
+            socket.send(to, datagram);
+            traffic.sent(datagram);
+        }
+    }
+
+    private Behavior<Command> release() throws IOException {
+        if (socket != null) {
+            socket.close();
+        }
+        lan.close();
+        file.close();
+        return this;
+    }
+
+    private boolean isCloudReachable(Instant now) {
+        return authorityNodes().stream()
+                .anyMatch(each -> replica.wasSeenWithin(REACHABLE_WINDOW, each, now));
+    }
+
+    private List<Subject> authorityNodes() {
+        return replica.view().grants().entrySet().stream()
+                .filter(grant -> grant.getValue().payload().hasAuthority())
+                .map(grant -> grant.getKey())
+                .toList();
+    }
+
+    private void publishStatus() {
+        var records = replica.records();
+        if (records.revision() != digestRevision) {
+            digestRevision = records.revision();
+            digests = new TreeMap<>();
+            records.scopes().forEach(scope -> digests.put(scope, records.digest(scope).hex()));
+        }
+        var grant = replica.view().grant(self);
+        boolean endpoint = replica.view().endpoint(self) != null;
+        statusRegistry.publish(
+                new StatusRegistry.Replication(
+                        grant == null ? null : grant.payload(),
+                        digests,
+                        endpoint && replica.isInSync(),
+                        isCloudReachable(clock.instant()),
+                        replica.rejections(),
+                        traffic.snapshot(records)));
+    }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.report;
+
+import akka.actor.typed.Behavior;
+import akka.actor.typed.javadsl.AbstractBehavior;
+import akka.actor.typed.javadsl.ActorContext;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.Receive;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.Subject;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.replication.record.Envelope;
+import io.selvedge.replication.record.Signer;
+import io.selvedge.replication.trust.View;
+import io.selvedge.report.HybridClock;
+import io.selvedge.report.JournalQuota;
+import io.selvedge.report.JournalQuotas;
+import io.selvedge.report.Receipt;
+import io.selvedge.wire.ReportMessage;
+import io.selvedge.wire.ReportMessageCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The actor that receives node reports on a connector. It passes each message to the {@link
+ * ReportSink} and acknowledges the message once the sink has stored it. The actor can lose its
+ * state without harm.
+ */
+public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActor.Command> {
+    private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
+
+    /**
+     * The size in bytes that a hello message is charged against the rate limit. The datagram is
+     * small, but opening an epoch adds a permanent event to the journal.
+     */
+    private static final int HELLO_BYTES = 32 * 1024;
+
+    /**
+     * The time without a failure after which recovery is logged. The delay is needed because some
+     * reports succeed and others fail under load.
+     */
+    private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
+
+    /** The messages that the report gateway actor accepts. */
+    public sealed interface Command {}
+
+    /** Updates the gateway's view. */
+    record UpdateView(View view) implements Command {}
+
+    /**
+     * A report message received from a node.
+     *
+     * @param done must be run exactly once, to release the message's slot in the queue
+     */
+    record ReportReceived(
+            ReportRouter.Sender from,
+            ReportMessage.FromNode message,
+            Transport transport,
+            Runnable done)
+            implements Command {}
+
+    private record SinkCompleted(
+            ReportReceived received,
+            @Nullable JournalQuota quota,
+            @Nullable Receipt receipt,
+            @Nullable Throwable failure)
+            implements Command {}
+
+    private final Signer signer;
+    private final ReportSink sink;
+    private final InstantSource wallClock;
+    private final ReportRateLimiter rates = new ReportRateLimiter();
+    private final JournalQuotas quotas = new JournalQuotas();
+    private HybridClock clock = new HybridClock(Hlc.ZERO);
+    private @Nullable View view;
+    private @Nullable Instant lastFailure;
+
+    private ReportGatewayActor(
+            ActorContext<Command> context,
+            Signer signer,
+            ReportSink sink,
+            InstantSource wallClock) {
+        super(context);
+        this.signer = signer;
+        this.sink = sink;
+        this.wallClock = wallClock;
+    }
+
+    public static Behavior<Command> create(
+            Signer signer, ReportSink sink, InstantSource wallClock) {
+        return Behaviors.setup(context -> new ReportGatewayActor(context, signer, sink, wallClock));
+    }
+
+    @Override
+    public Receive<Command> createReceive() {
+        return newReceiveBuilder()
+                .onMessage(UpdateView.class, this::onUpdateView)
+                .onMessage(ReportReceived.class, this::onReport)
+                .onMessage(SinkCompleted.class, this::onSinkCompleted)
+                .build();
+    }
+
+    private Behavior<Command> onUpdateView(UpdateView update) {
+        view = update.view();
+        return this;
+    }
+
+    private Behavior<Command> onReport(ReportReceived received) {
+        var from = view == null ? null : view.writerOf(received.from().key());
+        var quota = view == null || from == null ? null : quota(view, from);
+        if (view == null
+                || from == null
+                || (quota != null && quota.isExhausted(MonotonicClock.CLOCK.instant()))
+                || !rates.take(view, from, cost(received))) {
+            LOG.atDebug()
+                    .addKeyValue("from", received.from().address())
+                    .log("rejected a report: unknown sender or rate limit exceeded");
+            received.done().run();
+            return this;
+        }
+        if (quota != null) {
+            quota.spend(received.message());
+        }
+
+        getContext()
+                .pipeToSelf(
+                        sink.submit(from, received.message()),
+                        (receipt, failure) -> new SinkCompleted(received, quota, receipt, failure));
+        return this;
+    }
+
+    /** Returns a node's journal quota, or null for the local node, which has no quota. */
+    private @Nullable JournalQuota quota(View currentView, Subject node) {
+        var grant = currentView.grant(node);
+        if (grant == null || !grant.payload().isConnectorOrAuthority()) {
+            return quotas.of(node);
+        }
+        return grant.payload().recordKey().equals(signer.key())
+                ? null
+                : quotas.ofCloudNode(node, currentView.grants().size());
+    }
+
+    private static int cost(ReportReceived received) {
+        return received.message() instanceof ReportMessage.Hello
+                ? HELLO_BYTES
+                : received.from().bytes();
+    }
+
+    private Behavior<Command> onSinkCompleted(SinkCompleted completed) {
+        var received = completed.received();
+        received.done().run();
+        var receipt = completed.receipt();
+        if (completed.quota() != null) {
+            completed.quota().answered(received.message(), receipt);
+        } else if (receipt != null) {
+            quotas.journaled(received.message());
+        }
+        if (receipt == null) {
+            if (lastFailure == null) {
+                LOG.atWarn()
+                        .addKeyValue("cause", String.valueOf(completed.failure()))
+                        .log("failed to write reports to the journal; the nodes will resend them");
+            }
+            lastFailure = MonotonicClock.CLOCK.instant();
+            return this;
+        }
+        if (lastFailure != null
+                && lastFailure.plus(RECOVERY_DELAY).isBefore(MonotonicClock.CLOCK.instant())) {
+            lastFailure = null;
+            LOG.info("reports are being written to the journal again");
+        }
+        advanceClock(received.message());
+        var body = ReportMessageCodec.encode(answer(received, receipt));
+        received.transport()
+                .send(
+                        received.from().address(),
+                        Envelope.sign(Envelope.Kind.REPORTS, signer, body));
+        return this;
+    }
+
+    /**
+     * Advances the hybrid clock past the received reports, so that the response has a later
+     * timestamp.
+     */
+    private void advanceClock(ReportMessage.FromNode message) {
+        if (message instanceof ReportMessage.Batch batch) {
+            clock.observe(batch.reports().getLast().hlc(), wallClock.instant());
+        }
+    }
+
+    private ReportMessage answer(ReportReceived received, Receipt receipt) {
+        var node = received.from().key();
+        if (clock.isTooFarAhead(wallClock.instant())) {
+            clock = new HybridClock(Hlc.ZERO);
+        }
+        var now = clock.next(wallClock.instant());
+        return switch (receipt) {
+            case Receipt.Opened(long epoch, long previousUpTo, boolean first) ->
+                    new ReportMessage.Welcome(
+                            node, nonce(received.message()), epoch, previousUpTo, first, now);
+            case Receipt.Journaled(long epoch, long upTo) ->
+                    new ReportMessage.Ack(node, epoch, upTo, now);
+        };
+    }
+
+    private static long nonce(ReportMessage.FromNode message) {
+        return message instanceof ReportMessage.Hello(long nonce, _) ? nonce : 0;
+    }
+}

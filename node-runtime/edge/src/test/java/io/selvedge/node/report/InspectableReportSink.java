@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.report;
+
+import java.util.List;
+
+/**
+ * A {@link ReportSink} under test, together with read access to the entries that the sink has
+ * journaled.
+ */
+public interface InspectableReportSink {
+    ReportSink sink();
+
+    /** Returns the journaled entries, oldest first. */
+    List<MemorySink.JournalEntry> journal();
+
+    /** Returns an in-memory sink that never evicts entries. */
+    static InspectableReportSink ofMemory() {
+        var sink = new MemorySink(Integer.MAX_VALUE);
+        return new InspectableReportSink() {
+            @Override
+            public ReportSink sink() {
+                return sink;
+            }
+
+            @Override
+            public List<MemorySink.JournalEntry> journal() {
+                return sink.journal();
+            }
+        };
+    }
+}

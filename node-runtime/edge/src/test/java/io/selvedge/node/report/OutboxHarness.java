@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.disk.MemoryDisk;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Cause;
+import io.selvedge.model.Hlc;
+import io.selvedge.model.RecordKey;
+import io.selvedge.model.Report;
+import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.Way;
+import io.selvedge.model.Subject;
+import io.selvedge.report.Outbox;
+import io.selvedge.report.OutboxSettings;
+import io.selvedge.report.Receipt;
+import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.ReportMessage;
+import io.selvedge.wire.ReportMessage.FromGateway;
+import io.selvedge.wire.ReportMessage.FromNode;
+import io.selvedge.wire.ReportMessageCodec;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A deterministic simulation of one node that sends reports to a reliable sink.
+ *
+ * <p>The node can restart and lose its disk, and the network drops, duplicates and delays messages.
+ * All randomness comes from one seed. Reports are counted at both ends: each report that reached
+ * the disk must be journaled exactly once or be covered by a gap.
+ */
+public final class OutboxHarness {
+    public static final Subject NODE = new Subject("beijing", "edge1");
+    public static final Subject PEER = new Subject("beijing", "edge2");
+
+    private static final RecordKey KEY = RecordKey.ofHex("11".repeat(32));
+
+    private static final Instant START_TIME = Instant.parse("2026-03-01T12:00:00Z");
+
+    private final SplittableRandom random;
+    private final OutboxSettings settings;
+    private double lossRate;
+    private final InspectableReportSink destination;
+    private final PriorityQueue<InFlightMessage> inFlight = new PriorityQueue<>();
+    private final Map<Integer, Boolean> durable = new HashMap<>();
+    private MemoryDisk disk = new MemoryDisk();
+    private @Nullable Incarnation incarnation;
+    private long millis;
+    private long clockOffset;
+    private int starts;
+    private int created;
+    private boolean diskDamaged;
+    private long order;
+
+    /** A message in transit. */
+    private record InFlightMessage(long at, long order, Bytes message, boolean toNode)
+            implements Comparable<InFlightMessage> {
+        @Override
+        public int compareTo(InFlightMessage other) {
+            return at != other.at ? Long.compare(at, other.at) : Long.compare(order, other.order);
+        }
+    }
+
+    /** The in-memory state of one run of the node process. */
+    private static final class Incarnation {
+        final OutboxFile file;
+        final Outbox outbox;
+        final List<Integer> unwritten = new ArrayList<>();
+
+        Incarnation(OutboxFile file, Outbox outbox) {
+            this.file = file;
+            this.outbox = outbox;
+        }
+    }
+
+    OutboxHarness(
+            long seed,
+            OutboxSettings settings,
+            double lossRate,
+            InspectableReportSink destination) {
+        this.destination = destination;
+        this.random = new SplittableRandom(seed);
+        this.settings = settings;
+        this.lossRate = lossRate;
+    }
+
+    MemoryDisk disk() {
+        return disk;
+    }
+
+    SplittableRandom random() {
+        return random;
+    }
+
+    int created() {
+        return created;
+    }
+
+    /** Starts the node process unless it is already running. */
+    void start() throws IOException {
+        if (incarnation != null) {
+            return;
+        }
+        disk.lock();
+        var file = OutboxFile.open(disk);
+        var found = file.contents();
+        incarnation =
+                new Incarnation(
+                        file,
+                        Outbox.of(
+                                found.lines(),
+                                found.damaged(),
+                                now(),
+                                1_000L * ++starts,
+                                settings));
+    }
+
+    /** Creates one report. Two out of three reports are decisions, and the rest are telemetry. */
+    void report() {
+        if (incarnation != null) {
+            int number = ++created;
+            var cause = Cause.of("report " + number);
+            incarnation.outbox.add(
+                    switch (number % 6) {
+                        case 0, 3 -> new Report.RecordRefused("intruder", 1, cause);
+                        case 1 -> new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause);
+                        default -> new Report.Started(cause);
+                    },
+                    now());
+            incarnation.unwritten.add(number);
+        }
+    }
+
+    /**
+     * Advances time by 100 ms, writes and sends pending reports as the reports actor does, and
+     * delivers the messages that are due.
+     */
+    void tick() {
+        millis += 100;
+        if (incarnation != null) {
+            try {
+                incarnation.file.write(incarnation.outbox.pending());
+                incarnation.outbox.written();
+                incarnation.unwritten.forEach(number -> durable.put(number, true));
+                incarnation.unwritten.clear();
+            } catch (IOException writeFailed) {
+                // retried on the next tick
+            }
+            incarnation.outbox.due(millis).forEach(message -> send(message, false));
+        }
+        deliver();
+    }
+
+    /** Kills the node process. The disk keeps all written data. */
+    void kill() {
+        incarnation = null;
+        disk.restart();
+    }
+
+    /** Cuts the host's power. Data that was not synced may be lost. */
+    void losePower() {
+        incarnation = null;
+        disk.losePower(random);
+    }
+
+    void loseDisk() {
+        incarnation = null;
+        disk = new MemoryDisk();
+        diskDamaged = true;
+        durable.clear(); // undelivered reports on the old disk are lost, and a gap records that
+    }
+
+    /** Stops the node process and flips a random bit of the outbox file. */
+    void corruptOutboxFile() throws IOException {
+        diskDamaged = true;
+        incarnation = null;
+        disk.restart();
+        if (disk.list().contains(OutboxFile.NAME)) {
+            int size = disk.read(OutboxFile.NAME).length;
+            if (size > 0) {
+                disk.flipBit(OutboxFile.NAME, random.nextLong(size * 8L));
+            }
+        }
+    }
+
+    /** Stops the network from dropping messages. */
+    void heal() {
+        lossRate = 0;
+    }
+
+    /** Sets the wall clock to a random offset of up to one hour. */
+    void stepClock() {
+        clockOffset = random.nextLong(-3_600_000, 3_600_000);
+    }
+
+    /**
+     * Clears the injected power and capacity faults, and runs until all reports are acknowledged.
+     */
+    void settle() throws IOException {
+        disk.cancelPowerCut();
+        disk.setCapacity(Long.MAX_VALUE);
+        start();
+        var running = Objects.requireNonNull(incarnation);
+        int ticks = 0;
+        do {
+            tick();
+            assertThat(++ticks).as("ticks until all reports are acknowledged").isLessThan(5_000);
+        } while (running.outbox.status().depth() > 0 || running.outbox.status().epoch() == 0);
+    }
+
+    /**
+     * Asserts that the journal is in order, has no duplicates, and covers every missing report with
+     * a gap.
+     *
+     * @return the number of reports that reached the disk but were not journaled
+     */
+    long verifyJournal() {
+        var seen = new HashSet<Integer>();
+        var last = Hlc.ZERO;
+        long epoch = 0;
+        long number = 0;
+        long gaps = 0;
+        for (var journaled : destination.journal()) {
+            assertThat(journaled).isInstanceOf(MemorySink.Entry.class);
+            var entry = (MemorySink.Entry) journaled;
+            assertThat(entry.number()).isEqualTo(entry.epoch() > epoch ? 1 : number + 1);
+            if (!diskDamaged || entry.epoch() == epoch) { // the logical clock is also stored on the
+                // disk
+                assertThat(entry.what().hlc()).isGreaterThan(last);
+            }
+            epoch = entry.epoch();
+            number = entry.number() + entry.what().report().numbers() - 1;
+            last = entry.what().hlc();
+            if (entry.what().report() instanceof Gap gap) {
+                gaps += gap.numbers();
+            } else {
+                assertThat(seen.add(number(entry.what().report()))).as("%s", entry).isTrue();
+            }
+        }
+        long missing = durable.keySet().stream().filter(each -> !seen.contains(each)).count();
+        if (inGaps(Gap.Why.DISK) == 0) { // after a disk failure, the number of lost reports is
+            // unknown
+            assertThat(missing)
+                    .as("reports that reached the disk but were not journaled")
+                    .isLessThanOrEqualTo(gaps);
+        }
+        return missing;
+    }
+
+    /** Returns the number of journal entries. */
+    long journaled() {
+        return destination.journal().size();
+    }
+
+    /** Returns the number of reports that the journaled gaps with the given reason cover. */
+    long inGaps(Gap.Why reason) {
+        return destination.journal().stream()
+                .map(each -> ((MemorySink.Entry) each).what().report())
+                .filter(report -> report instanceof Gap gap && gap.why() == reason)
+                .mapToLong(Report::numbers)
+                .sum();
+    }
+
+    private static int number(Report report) {
+        var cause =
+                switch (report) {
+                    case Report.Started(var why) -> why;
+                    case Report.RecordRefused(_, _, var why) -> why;
+                    case Report.Tunnel(_, _, _, var why) -> why;
+                    default -> throw new AssertionError(report);
+                };
+        return Integer.parseInt(cause.rule().substring("report ".length()));
+    }
+
+    private void deliver() {
+        while (!inFlight.isEmpty() && inFlight.peek().at() <= millis) {
+            var next = inFlight.poll();
+            try {
+                switch (ReportMessageCodec.decode(next.message())) {
+                    case FromNode message -> respond(message);
+                    case FromGateway message -> {
+                        if (incarnation != null) {
+                            incarnation.outbox.received(message, millis);
+                        }
+                    }
+                }
+            } catch (MalformedRecord impossible) {
+                throw new AssertionError(impossible);
+            }
+        }
+    }
+
+    private void respond(FromNode message) {
+        destination
+                .sink()
+                .submit(NODE, message)
+                .whenComplete((receipt, failure) -> {
+                    if (failure == null) {
+                        send(respond(message, receipt), true);
+                    }
+                });
+    }
+
+    private ReportMessage respond(FromNode message, Receipt receipt) {
+        var clock = new Hlc(Math.max(0, START_TIME.toEpochMilli() + millis), 0);
+        return switch (receipt) {
+            case Receipt.Opened(long epoch, long previousUpTo, boolean first) ->
+                    new ReportMessage.Welcome(
+                            KEY,
+                            ((ReportMessage.Hello) message).nonce(),
+                            epoch,
+                            previousUpTo,
+                            first,
+                            clock);
+            case Receipt.Journaled(long epoch, long upTo) ->
+                    new ReportMessage.Ack(KEY, epoch, upTo, clock);
+        };
+    }
+
+    /** Some are lost, some doubled, some come after those that were sent later, or much later. */
+    private void send(ReportMessage message, boolean toNode) {
+        int copies = random.nextInt(10) == 0 ? 2 : 1;
+        for (int copy = 0; copy < copies; copy++) {
+            if (random.nextDouble() >= lossRate) {
+                long delay =
+                        random.nextInt(20) == 0 ? random.nextLong(20_000) : random.nextLong(150);
+                inFlight.add(
+                        new InFlightMessage(
+                                millis + delay,
+                                order++,
+                                ReportMessageCodec.encode(message),
+                                toNode));
+            }
+        }
+    }
+
+    private Instant now() {
+        return START_TIME.plus(Duration.ofMillis(millis + clockOffset));
+    }
+}

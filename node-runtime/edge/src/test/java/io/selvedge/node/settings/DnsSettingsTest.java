@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.settings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.dns.message.DomainName;
+import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.model.IpAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DnsSettingsTest {
+    @Test
+    void defaultsToFabEdgeDnsAddress() {
+        var settings = parse("");
+
+        assertThat(settings.addresses()).containsExactly(IpAddress.parse("169.254.25.10"));
+        assertThat(settings.server().resolve())
+                .isEqualTo(
+                        new ResolveSettings(
+                                new ZoneSettings(
+                                        DomainName.parse("cluster.local"),
+                                        30,
+                                        settings.addresses()),
+                                Map.of(),
+                                Duration.ofDays(3),
+                                false,
+                                0,
+                                200));
+        assertThat(parse("enabled = off").addresses()).isEmpty();
+    }
+
+    @Test
+    void parsesUpstreamsWithAndWithoutPort() {
+        assertThat(
+                        parse(
+                                        "forwards = [{ zone = \".\", to = [\"10.0.0.1\", \"[fd00::1]:5353\"] }]")
+                                .server()
+                                .resolve()
+                                .forwards())
+                .containsExactly(
+                        Map.entry(
+                                DomainName.ROOT,
+                                List.of(
+                                        new InetSocketAddress("10.0.0.1", 53),
+                                        new InetSocketAddress("fd00::1", 5353))));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+"""
+addresses = ["127.0.0.1"]                                       | dns.addresses: no pod can ask at 127.0.0.1
+domain = "a..b"                                                 | dns.domain: 'a..b' is no name
+domain = global                                                 | dns.domain: 'global.' cannot be
+ttl = 2h                                                        | dns.ttl must be from 0 to 3600
+forwards = [{ zone = corp, to = [] }]                           | dns.forwards: name corp. once
+forwards = [{ zone = corp, to = [dns.corp] }]                   | dns.forwards: 'dns.corp' is not an IP address
+forwards = [{ zone = svc.cluster.local, to = ["10.0.0.1"] }]    | dns.forwards: this node answers for
+global.port = 70000                                             | dns.global.port must be from 0 to 65535
+""")
+    void reportsInvalidSetting(String setting, String expectedMessage) {
+        assertThatThrownBy(() -> parse(setting))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("selvedge.node." + expectedMessage);
+    }
+
+    private static DnsSettings parse(String overrides) {
+        return DnsSettings.of(
+                ConfigFactory.load(
+                                ConfigFactory.parseString(
+                                        "selvedge.node.dns { %s }".formatted(overrides)))
+                        .getConfig("selvedge.node"));
+    }
+}
