@@ -1,4 +1,4 @@
-# Names are FabEdge's wherever it has the same; docs/chart.md answers for all its others.
+# Names are FabEdge's wherever it has the same; docs/how-to/install-with-helm.md answers for all its others.
 
 cluster:
   # The fabric's name, as given to 'selvedge enroll authority'. Members of Communities are NAME.NODE.
@@ -13,7 +13,7 @@ cluster:
   connectorTCPPort: 0
   # For more than some hundred edges: eight more IKE daemons on each connector, at UDP 4511 to 4518.
   connectorWorkers: false
-  # Connectors that carry beside it, as [{ node: cloud2, publicAddresses: [203.0.113.10] }]: see docs/paths.md.
+  # Connectors that carry beside it, as [{ node: cloud2, publicAddresses: [203.0.113.10] }]: see docs/concepts/paths.md.
   moreConnectors: []
   # Where pods are, and Services.
   clusterCIDR: []

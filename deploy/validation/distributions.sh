@@ -2,7 +2,7 @@
 # The Debian package in a fresh root of Debian 12, Debian 13 and Ubuntu 24.04: installed, its demo run there with that
 # release's strongSwan, nftables and iproute2, and removed without a trace. Then one fabric of the three strongSwans.
 # Some fifteen minutes. Arguments name fewer: bookworm, trixie, noble.
-name=mixed && . "$(dirname "$0")/lane.sh"
+name=mixed && . "$(dirname "$0")/common.sh"
 releases=("$@") work="$(mktemp -dp /var/tmp)"
 [ $# -gt 0 ] || releases=(bookworm trixie noble)
 trap 'lab down >/dev/null; rm -rf --one-file-system "$work"' EXIT

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # How soon an edge with its state present carries: from the start of its container of this build's image, and from the
 # start of the JVM of a former commit, until it says 'carries' (or, before that word, 'converged'). Medians of five.
-name=timing && . "$(dirname "$0")/lane.sh"
+name=timing && . "$(dirname "$0")/common.sh"
 former="$(build_of "${1:?name a commit}")" pause=0.05
 jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/proc/$pid/comm" || echo "$pid"; done; }
 # One process asks all the while: a new one for each question takes a fifth of a core from who starts.

@@ -2,7 +2,7 @@
 # The former release beside this one (O8). A fabric that it has begun is rolled to this build and back, node by node and
 # on the same files, in both orders: so each of cloud and edge meets each in either release. No ping may be lost and no
 # tunnel negotiated anew, and a change has to arrive while they differ. Some five minutes, and the former's build.
-name=upgrade && . "$(dirname "$0")/lane.sh"
+name=upgrade && . "$(dirname "$0")/common.sh"
 former="$(build_of "$(<deploy/former-release)")" edges=(edge1 edge2 edge3 edge4)
 tunnels() { for each in cloud1 "${edges[@]}"; do status "$each" | jq -c '.tunnels[] | [.peer, .ikeIds, .childIds]'; done; }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The chart with real kubelets and images, under ping (K2, O8): five edges and their connector rolled, a node in a cut,
 # bare pods, an agent that starts anew with no API; then a machine boots. IDLE=3600 then counts writes for so many seconds.
-name=roll && . "$(dirname "$0")/../../deploy/validation/lane.sh"
+name=roll && . "$(dirname "$0")/../../deploy/validation/common.sh"
 programs="$(multi-jvm-tests/kubernetes/binaries kubelet)"
 k() { on cloud1 "$programs/kubectl" --kubeconfig=$root/kubernetes/admin.kubeconfig -n selvedge "$@"; }
 fail() { step "FAILED: $*"; k get pods -A -o wide; k describe configmap operator; exit 1; }

@@ -31,7 +31,7 @@ spec:
       type: string
       jsonPath: .status.conditions[?(@.type=="Accepted")].status
       description: Whether its addresses are nobody else's
-    - name: Carries
+    - name: Ready
       type: string
       jsonPath: .status.ready
       description: Whether packets pass between its connectors and ours
@@ -88,10 +88,10 @@ spec:
                 type: integer
                 format: int64
                 description: The generation of the spec that all below is about.
-              carries:
+              ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Carries, for field selectors.
+                description: The status of the condition Ready, for field selectors.
               conditions:
                 type: array
                 maxItems: 16

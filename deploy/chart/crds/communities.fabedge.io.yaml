@@ -27,11 +27,11 @@ spec:
       type: string
       jsonPath: .spec.members
       description: Who may talk to each other
-    - name: Carries
+    - name: Ready
       type: string
       jsonPath: .status.ready
       description: Whether packets pass between all members
-    - name: Carrying
+    - name: Healthy
       type: integer
       jsonPath: .status.tunnels.healthy
       description: Tunnels that packets pass through now
@@ -72,15 +72,15 @@ spec:
                 type: integer
                 format: int64
                 description: The generation of the spec that all below is about.
-              carries:
+              ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Carries, for field selectors.
+                description: The status of the condition Ready, for field selectors.
               tunnels:
                 type: object
                 properties:
                   planned: { type: integer, format: int32, minimum: 0 }
-                  carrying: { type: integer, format: int32, minimum: 0 }
+                  healthy: { type: integer, format: int32, minimum: 0 }
               conditions:
                 type: array
                 maxItems: 16

@@ -32,7 +32,7 @@ spec:
       type: string
       jsonPath: .spec.serviceCIDRs
       description: Where services are
-    - name: Carries
+    - name: Ready
       type: string
       jsonPath: .status.ready
       description: Whether packets pass wherever they should
@@ -205,10 +205,10 @@ spec:
                 type: integer
                 format: int64
                 description: The generation of the spec that all below is about.
-              carries:
+              ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Carries, for field selectors.
+                description: The status of the condition Ready, for field selectors.
               conditions:
                 type: array
                 maxItems: 16

@@ -1,4 +1,4 @@
-# See docs/frameworks/k3s.md. Selvedge takes the place of its Flannel and its kube-proxy, on all nodes.
+# See docs/how-to/frameworks/k3s.md. Selvedge takes the place of its Flannel and its kube-proxy, on all nodes.
 cluster:
   clusterCIDR: [10.42.0.0/16]
   serviceClusterIPRange: [10.43.0.0/16]

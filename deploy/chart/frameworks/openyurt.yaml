@@ -1,4 +1,4 @@
-# See docs/frameworks/openyurt.md. Its own kube-proxy and CoreDNS know NodePools, and stay.
+# See docs/how-to/frameworks/openyurt.md. Its own kube-proxy and CoreDNS know NodePools, and stay.
 agent:
   placement: Pods
   args: { ENABLE_DNS: "false", ENABLE_PROXY: "false" }

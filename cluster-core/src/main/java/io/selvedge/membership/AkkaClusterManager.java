@@ -215,7 +215,7 @@ public final class AkkaClusterManager implements AutoCloseable {
                 ? new IllegalStateException(
                         "the remote node's certificate was issued by a different CA"
                                 + " than this node's; see 'The CA is lost' in"
-                                + " docs/authority-backup.md",
+                                + " docs/how-to/back-up-and-restore.md",
                         failure)
                 : failure;
     }

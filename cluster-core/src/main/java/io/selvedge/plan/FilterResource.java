@@ -69,7 +69,7 @@ public sealed interface FilterResource extends Resource {
                     + protectedCidrs.stream()
                             .map(prefix -> " " + prefix)
                             .collect(Collectors.joining())
-                    + (limitsTcpRate() ? " unpaced " + rateLimitExempt : "");
+                    + (limitsTcpRate() ? " unlimited " + rateLimitExempt : "");
         }
     }
 

@@ -98,7 +98,7 @@ public final class ReportCodec {
                     proto.setFault(
                             FaultProto.newBuilder()
                                     .setPart(part)
-                                    .setMended(resolved)
+                                    .setResolved(resolved)
                                     .setCause(cause(cause)));
             case Report.Gap(var reason, long numbers, var since) ->
                     proto.setGap(
@@ -176,7 +176,7 @@ public final class ReportCodec {
     private static Report fault(FaultProto proto) throws MalformedRecord {
         var cause = cause(proto.getCause());
         return WireFields.checked(
-                "fault", () -> new Report.Fault(proto.getPart(), proto.getMended(), cause));
+                "fault", () -> new Report.Fault(proto.getPart(), proto.getResolved(), cause));
     }
 
     private static Report gap(GapProto proto) throws MalformedRecord {

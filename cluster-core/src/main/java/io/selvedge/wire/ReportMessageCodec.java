@@ -49,7 +49,7 @@ public final class ReportMessageCodec {
         switch (message) {
             case ReportMessage.Hello(long nonce, long previousEpoch) ->
                     proto.setHello(
-                            HelloProto.newBuilder().setNonce(nonce).setFormer(previousEpoch));
+                            HelloProto.newBuilder().setNonce(nonce).setPreviousEpoch(previousEpoch));
             case ReportMessage.Batch(long epoch, long base, long first, var reports) -> {
                 var batch = BatchProto.newBuilder().setEpoch(epoch).setBase(base).setFirst(first);
                 reports.forEach(
@@ -62,7 +62,7 @@ public final class ReportMessageCodec {
                                     .setNode(WireFields.string(welcome.node().bytes()))
                                     .setNonce(welcome.nonce())
                                     .setEpoch(welcome.epoch())
-                                    .setFormerUpTo(welcome.previousUpTo())
+                                    .setPreviousUpTo(welcome.previousUpTo())
                                     .setFirst(welcome.first())
                                     .setNow(ReportCodec.hlc(welcome.now())));
             case ReportMessage.Ack(var node, long epoch, long upTo, var now) ->
@@ -78,7 +78,7 @@ public final class ReportMessageCodec {
 
     private static ReportMessage hello(HelloProto proto) throws MalformedRecord {
         return new ReportMessage.Hello(
-                proto.getNonce(), WireFields.count("hello.former", proto.getFormer()));
+                proto.getNonce(), WireFields.count("hello.previous_epoch", proto.getPreviousEpoch()));
     }
 
     private static ReportMessage batch(BatchProto proto) throws MalformedRecord {
@@ -102,7 +102,7 @@ public final class ReportMessageCodec {
                 new RecordKey(WireFields.bytes("welcome.node", proto.getNode(), 32)),
                 proto.getNonce(),
                 WireFields.count("welcome.epoch", proto.getEpoch()),
-                WireFields.count("welcome.former_up_to", proto.getFormerUpTo()),
+                WireFields.count("welcome.previous_up_to", proto.getPreviousUpTo()),
                 proto.getFirst(),
                 ReportCodec.hlc("welcome.now", proto.getNow()));
     }

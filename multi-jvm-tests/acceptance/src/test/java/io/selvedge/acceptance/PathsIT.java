@@ -63,7 +63,7 @@ class PathsIT {
     /**
      * The maximum number of pings, sent 50 ms apart, that a new tunnel may lose. The connector
      * sends on the new CHILD_SA before the edge has installed it. This is a limit of the product;
-     * see "Packet loss when a tunnel is replaced" in docs/paths.md.
+     * see "Packet loss when a tunnel is replaced" in docs/concepts/paths.md.
      */
     static final int MAX_LOST_PER_NEW_TUNNEL = 4;
 

@@ -71,7 +71,7 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
         return table.toString();
     }
 
-    /** Returns the results as the JSON document that {@code docs/commands.md} describes. */
+    /** Returns the results as the JSON document that {@code docs/reference/cli.md} describes. */
     Map<String, Object> document() {
         var document = new LinkedHashMap<String, Object>();
         if (baseline != null) {
@@ -84,7 +84,7 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
                         Math.round(ratio * 1_000) / 1_000.0);
             }
             document.put("ratios", ratios);
-            document.put("former", baseline.document());
+            document.put("baseline", baseline.document());
         }
         document.put("current", current.document());
         return document;

@@ -51,12 +51,12 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
     private static final List<Query> UNRESPONSIVE_QUERIES =
             List.of(
                     new Query(
-                            "silentStatus",
+                            "unresponsiveStatus",
                             "edge2 unresponsive",
                             "status --no-wait",
                             ExitCode.DONE),
                     new Query(
-                            "silentWhyNot",
+                            "unresponsiveWhyNot",
                             "edge2 unresponsive",
                             "why-not edge1 edge2 --no-wait",
                             ExitCode.UNREACHABLE));

@@ -21,7 +21,7 @@ class BuildComparisonTest {
     void computesRatiosFromMedians() {
         var document = new BuildComparison(CURRENT, BASELINE).document();
         assertThat(document.get("ratios")).isEqualTo(Map.of("rss", 0.35, "cpu", 0.35));
-        assertThat(document.get("former"))
+        assertThat(document.get("baseline"))
                 .asInstanceOf(InstanceOfAssertFactories.MAP)
                 .containsEntry("build", "e24c6b9")
                 .containsEntry("rss", 200L << 20)

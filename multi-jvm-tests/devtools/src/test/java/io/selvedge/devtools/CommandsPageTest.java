@@ -20,14 +20,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the exit codes and JSON schemas documented in {@code docs/commands.md} against the CLI.
+ * Checks the exit codes and JSON schemas documented in {@code docs/reference/cli.md} against the CLI.
  */
 class CommandsPageTest {
     static {
         DevTools.install();
     }
 
-    private static final Path PAGE = Path.of("../../docs/commands.md");
+    private static final Path PAGE = Path.of("../../docs/reference/cli.md");
 
     @Test
     void documentsAllExitCodes() throws IOException {

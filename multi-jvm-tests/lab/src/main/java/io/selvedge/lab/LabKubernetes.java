@@ -141,7 +141,7 @@ final class LabKubernetes {
                 "wait",
                 "configmap/operator",
                 "--namespace=selvedge",
-                "--for=jsonpath={.data.state}=all pods are as wanted",
+                "--for=jsonpath={.data.state}=all pods are up to date",
                 "--timeout=%ds".formatted(timeout.toSeconds()));
     }
 

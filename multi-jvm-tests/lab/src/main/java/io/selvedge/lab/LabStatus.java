@@ -36,7 +36,7 @@ public record LabStatus(
                 ClearTextCounters.total(lab.counters().read()));
     }
 
-    /** Returns the lab status as the JSON document described in {@code docs/commands.md}. */
+    /** Returns the lab status as the JSON document described in {@code docs/reference/cli.md}. */
     public Map<String, Object> document() {
         var documents = new ArrayList<Map<String, Object>>();
         nodes.forEach(

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "authority",
-        description = "Back up, restore or rebuild the authority. See docs/authority-backup.md.",
+        description = "Back up, restore or rebuild the authority. See docs/how-to/back-up-and-restore.md.",
         footer = {
             "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
             "  selvedge authority import --config /etc/selvedge/node.conf backup.gz"
@@ -120,7 +120,7 @@ final class AuthorityCommand extends CommandGroup {
                 "node %s now has a certificate from the CA in %s"
                         .formatted(location.node(), directories.state()),
                 "restart this node, then have every other node join again; see"
-                        + " docs/authority-backup.md");
+                        + " docs/how-to/back-up-and-restore.md");
         return 0;
     }
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
         description = {
             "Create a fabric's root key and authority, and the enrollment"
                     + " directories of its nodes.",
-            "See docs/enrolment.md for the full procedure."
+            "See docs/how-to/enroll-nodes.md for the full procedure."
         },
         footer = {
             "To create a new fabric, run these commands on a trusted host:",

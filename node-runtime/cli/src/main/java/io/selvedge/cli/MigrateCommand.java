@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
         name = "migrate",
         description =
                 "Migrate a cluster from FabEdge one edge at a time, without"
-                        + " restarting pods. See docs/migration.md.",
+                        + " restarting pods. See docs/how-to/migrate-from-fabedge.md.",
         footer = {
             "  selvedge migrate inspect",
             "  selvedge migrate prepare",

@@ -63,7 +63,7 @@ final class RevokeCommand implements Callable<Integer> {
                     ExitCode.USAGE,
                     ("cannot revoke %s: it is this host, which runs the authority."
                                     + " First restore a backup of the authority on a replacement host"
-                                    + " (see docs/authority-backup.md), then run this command there")
+                                    + " (see docs/how-to/back-up-and-restore.md), then run this command there")
                             .formatted(name));
         }
         var key = enrollment.revoke(name);
@@ -104,7 +104,7 @@ final class RevokeCommand implements Callable<Integer> {
             nextSteps.add(
                     "the revoked node also had the authority's key; if that key may"
                             + " be compromised, replace the authority (see"
-                            + " docs/authority-backup.md)");
+                            + " docs/how-to/back-up-and-restore.md)");
         }
         if (node.roles().contains(Role.CONNECTOR)) {
             nextSteps.add(

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Reads the commands and their example output from the runbook {@code docs/authority-backup.md}.
+ * Reads the commands and their example output from the runbook {@code docs/how-to/back-up-and-restore.md}.
  */
 final class RunbookPage {
-    private static final Path PAGE = Path.of("../../docs/authority-backup.md");
+    private static final Path PAGE = Path.of("../../docs/how-to/back-up-and-restore.md");
 
     private RunbookPage() {}
 

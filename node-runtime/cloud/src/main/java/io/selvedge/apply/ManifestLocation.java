@@ -46,7 +46,7 @@ public record ManifestLocation(NodeSettings node, AuthorityDirectories directori
             throw new CommandException(
                     ExitCode.FAILED,
                     ("the authority directory %s is missing; see"
-                                    + " docs/authority-backup.md to restore it")
+                                    + " docs/how-to/back-up-and-restore.md to restore it")
                             .formatted(authority.directories().state()));
         }
         return new ManifestLocation(node, authority.directories(), authority.key());

@@ -188,7 +188,7 @@ final class IntentController implements AutoCloseable {
             controller.declared = now;
             controller.wakeUps.release();
         });
-        controller.thread = Thread.ofVirtual().name("folder-feed").start(controller::run);
+        controller.thread = Thread.ofVirtual().name("intent-controller").start(controller::run);
         return controller;
     }
 

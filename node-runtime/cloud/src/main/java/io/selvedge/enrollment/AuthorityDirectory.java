@@ -134,7 +134,7 @@ public record AuthorityDirectory(Path path) {
                 ("the CA for node certificates was lost, so a new CA was created."
                                 + " Existing nodes cannot query nodes that join under the new CA. If"
                                 + " you have copies of %s and %s, put them in %s before you start the"
-                                + " node; see docs/authority-backup.md")
+                                + " node; see docs/how-to/back-up-and-restore.md")
                         .formatted(CA_KEY, CA_CERTIFICATE, path));
     }
 

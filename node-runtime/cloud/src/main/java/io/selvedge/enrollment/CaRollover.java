@@ -142,7 +142,7 @@ public record CaRollover(AuthorityDirectory authority) {
                 || (step() != Step.DROP && !trusted.containsAll(own))) {
             throw new IOException(
                     ("the CAs in %s do not match the CAs that this node trusts; see"
-                                    + " the section about a lost CA in docs/authority-backup.md")
+                                    + " the section about a lost CA in docs/how-to/back-up-and-restore.md")
                             .formatted(authority.path()));
         }
     }

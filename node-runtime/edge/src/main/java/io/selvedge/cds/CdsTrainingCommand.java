@@ -85,7 +85,7 @@ import picocli.CommandLine.Option;
         description =
                 "Load the classes for the JVM's class data sharing (CDS) archive. Used by"
                         + " the build.",
-        footer = "  selvedge train --folder keys")
+        footer = "  selvedge cds-train --folder keys")
 public final class CdsTrainingCommand implements Callable<Integer> {
     /**
      * The loopback address of the cloud node in the training run. The certificates generated for

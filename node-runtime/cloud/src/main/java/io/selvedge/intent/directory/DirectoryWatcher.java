@@ -105,7 +105,7 @@ public final class DirectoryWatcher implements AutoCloseable {
                                         POLL_DELAY_PER_FILE.multipliedBy(now.files().size())));
             }
         } catch (InterruptedException interrupted) {
-            LOG.atWarn().addKeyValue("folder", directory).log("directory watcher interrupted");
+            LOG.atWarn().addKeyValue("directory", directory).log("directory watcher interrupted");
         } finally {
             closeEvents();
         }
@@ -117,7 +117,7 @@ public final class DirectoryWatcher implements AutoCloseable {
             return true;
         } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
             LOG.atError()
-                    .addKeyValue("folder", directory)
+                    .addKeyValue("directory", directory)
                     .setCause(failed)
                     .log("directory watcher callback failed");
             return false;
@@ -203,7 +203,7 @@ public final class DirectoryWatcher implements AutoCloseable {
             return directory.getFileSystem().newWatchService();
         } catch (IOException | UnsupportedOperationException pollingRemains) {
             LOG.atInfo()
-                    .addKeyValue("folder", directory)
+                    .addKeyValue("directory", directory)
                     .addKeyValue("cause", pollingRemains.toString())
                     .log("file system events are unavailable, polling the directory every second");
             return null;
@@ -216,7 +216,7 @@ public final class DirectoryWatcher implements AutoCloseable {
                 events.close();
             }
         } catch (IOException | ClosedWatchServiceException gone) {
-            LOG.atDebug().addKeyValue("folder", directory).log("directory watcher already closed");
+            LOG.atDebug().addKeyValue("directory", directory).log("directory watcher already closed");
         }
     }
 }

@@ -127,7 +127,7 @@ public final class AgentRollingUpdate {
             return waiting(new Replacement(next.get().node(), next.get().uid()));
         }
         return outdated.isEmpty()
-                ? new Step(Replacement.NONE, deletions, "all pods are as wanted", false)
+                ? new Step(Replacement.NONE, deletions, "all pods are up to date", false)
                 : new Step(
                         Replacement.NONE,
                         deletions,

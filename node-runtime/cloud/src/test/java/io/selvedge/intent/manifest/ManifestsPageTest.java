@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the examples in {@code docs/manifests.md} form a valid fabric, and that its example
+ * Checks that the examples in {@code docs/reference/manifests.md} form a valid fabric, and that its example
  * error matches the real message.
  */
 class ManifestsPageTest {
@@ -28,7 +28,7 @@ class ManifestsPageTest {
 
     @Test
     void examplesAndErrorMessageMatchImplementation() throws IOException {
-        var page = Files.readString(Path.of("../../docs/manifests.md"));
+        var page = Files.readString(Path.of("../../docs/reference/manifests.md"));
         var blocks = BLOCK.matcher(page).results().map(block -> block.group(1)).toList();
         for (int i = 0; i < blocks.size(); i++) {
             Files.writeString(

@@ -257,7 +257,7 @@ final class NftRules {
      */
     private void deniedChain() {
         chain(
-                "strangers",
+                "denied",
                 "",
                 "update @%s { ip saddr & 255.255.255.0 . ip daddr & 255.255.255.0 counter }"
                         .formatted(DeniedPair.set(false)),

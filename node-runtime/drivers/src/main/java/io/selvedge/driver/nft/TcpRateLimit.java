@@ -29,7 +29,7 @@ enum TcpRateLimit {
     /**
      * The name prefix of the nftables sets that count throttled packets per sender for one hour.
      */
-    static final String EXCEEDED_SET = "paced";
+    static final String EXCEEDED_SET = "tcp_limited";
 
     final Rate rate;
 

@@ -137,7 +137,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                     node.text("site"),
                     node.text("state"),
                     node.text("desired"),
-                    node.text("healthy"),
+                    node.text("applied"),
                     node.time("since"),
                     node.text("why"));
         }

@@ -25,12 +25,12 @@ public final class HelpGroups implements IHelpSectionRenderer {
 
     private static final List<Group> PRODUCT =
             List.of(
-                    new Group("Setup", "enrol enroll invite join node migrate"),
+                    new Group("Setup", "enroll invite join node migrate"),
                     new Group("Configuration", "get validate diff plan apply delete"),
                     new Group("Status", "status nodes topology cluster-info convergence history"),
                     new Group(
                             "Troubleshooting",
-                            "doctor why-not explain ping service resolve queries dns-log swanctl"
+                            "doctor why-not explain ping service resolve dns-log swanctl"
                                     + " support-bundle"),
                     new Group("Security and Recovery", "cert revoke authority"));
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-/** The exit codes of the CLI, which are also documented in {@code docs/commands.md}. */
+/** The exit codes of the CLI, which are also documented in {@code docs/reference/cli.md}. */
 public enum ExitCode {
     DONE(0, "The command succeeded."),
     FAILED(1, "The command failed, or a check found a problem."),

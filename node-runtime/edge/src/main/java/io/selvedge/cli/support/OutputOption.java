@@ -23,7 +23,7 @@ public final class OutputOption {
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description =
-                    "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/commands.md.")
+                    "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/reference/cli.md.")
     private Format format = Format.text;
 
     /** Creates the option with the given format, without running picocli. */

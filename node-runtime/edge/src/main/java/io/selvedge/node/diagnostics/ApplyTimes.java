@@ -64,7 +64,7 @@ record ApplyTimes(
                 var healthyAge = each.real("healthy");
                 revisions.add(
                         new AppliedRevision(
-                                each.text("told"),
+                                each.text("digest"),
                                 each.flag("fresh"),
                                 before(now, appliedAge),
                                 healthyAge == null ? null : (Long) before(now, healthyAge)));
@@ -117,7 +117,7 @@ record ApplyTimes(
     private static Map<String, @Nullable Object> fields(AppliedRevision revision, long now) {
         var healthyAt = revision.healthyAt();
         var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("told", revision.digest());
+        fields.put("digest", revision.digest());
         fields.put("fresh", revision.fresh());
         fields.put("synced", (now - revision.appliedAt()) / NANOS_PER_SECOND);
         fields.put("healthy", healthyAt == null ? null : (now - healthyAt) / NANOS_PER_SECOND);

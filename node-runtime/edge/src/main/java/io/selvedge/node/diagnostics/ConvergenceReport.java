@@ -264,7 +264,7 @@ final class ConvergenceReport {
         fields.put("site", node.site());
         fields.put("state", EnumNames.lower(progress.state()));
         fields.put("desired", id(newest(node.node())));
-        fields.put("healthy", id(lastConverged));
+        fields.put("applied", id(lastConverged));
         fields.put("since", since(progress, lastConverged));
         fields.put("toKernelSeconds", toKernel(progress));
         fields.put("toHealthySeconds", toHealthy(progress));

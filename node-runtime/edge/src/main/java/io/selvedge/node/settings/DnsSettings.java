@@ -55,7 +55,7 @@ public record DnsSettings(
         var stale =
                 Duration.ofSeconds(
                         requireInRange(
-                                "stale", dns.getDuration("stale").toSeconds(), Integer.MAX_VALUE));
+                                "serve-stale", dns.getDuration("serve-stale").toSeconds(), Integer.MAX_VALUE));
         var resolve =
                 new ResolveSettings(
                         zones,
