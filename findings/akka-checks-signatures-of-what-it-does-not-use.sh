@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Akka 2.8.5: an actor system that starts checks the signatures of every signed jar on the class path.
+# Akka 2.8.5: Starting an actor system verifies every signed jar on the class path, even if none of its classes
+# is loaded.
 #
-# To compare the versions of its own modules it reads the manifests of all jars, and a JVM hands out a
-# signed one only when it was verified. Bouncy Castle's has 8,000 entries: a quarter of a second of
-# processor time on the client compiler, though no class of it is loaded. A copy without the signatures
-# costs nothing.
+# Akka reads the manifest of every jar to compare the versions of its own modules, and the JVM verifies a signed
+# manifest before returning it. Bouncy Castle's manifest has 8,000 entries, which cost a quarter of a second of
+# CPU time on the client compiler. A copy of the jar without signatures avoids this cost.
 #
 # > Akka alone: 0 signed jars verified, 0 classes of Bouncy Castle loaded
 # > beside bcprov: 1 signed jars verified, 0 classes of Bouncy Castle loaded

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Akka 2.8.5 (typed sharding): a member that hosts no shards is refused for its number of shards.
+# Akka 2.8.5: A member that hosts no shards is rejected if its number-of-shards setting differs.
 #
-# number-of-shards must be equal where shards live, and "sharding.role" says where. But who joins is
-# compared before anybody looks at roles, so changing the number locks every other member out at its
-# next start. Both edges below differ from the cloud in nothing else.
+# The setting matters only on members with the role in "sharding.role", but the join check ignores roles.
+# Changing the number therefore locks out every other member at its next start. The two edges below differ from
+# the cloud node in no other setting.
 #
 # > an edge that says 50 too: Up
 # > an edge that says 51: IncompatibleConfigurationDetectedReason

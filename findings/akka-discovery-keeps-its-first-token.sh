@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# akka-discovery-kubernetes-api 1.4.0: the token of the service account is read once.
+# Akka Management 1.4.0: Kubernetes discovery reads the service account token only once.
 #
-# A kubelet replaces that file while a pod runs, and former tokens end. Lookups go on with the first
-# for as long as the actor system lives; only an instance that one makes oneself reads the file again.
+# The kubelet rotates the token file while a pod runs, and old tokens expire. akka-discovery-kubernetes-api uses
+# the first token for the lifetime of the actor system. Only a manually created instance reads the file again.
 #
 # > at first: Bearer monday
 # > after the file was replaced: Bearer monday

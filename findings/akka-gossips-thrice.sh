@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Akka 2.8.5 (cluster): with more than one data center, members gossip three times as often as told.
+# Akka 2.8.5: With more than one data center, members gossip three times as often as configured.
 #
-# Two extra rounds in each "gossip-interval" are meant for a view that has yet to spread. With several
-# data centers they never end, however calm the cluster: whoever pays for each byte, or has a small
-# processor, must set three times the interval that he wants. Below it is the second that is default.
+# Two extra rounds per "gossip-interval" are meant to speed up convergence. With several data centers they never
+# stop, even in an idle cluster. On a metered link or a small CPU, configure three times the intended interval.
+# This script uses the default of one second.
 #
 # > one data center: 1 a second
 # > two data centers: 3 a second

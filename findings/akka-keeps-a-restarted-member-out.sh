@@ -2,12 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Akka 2.8.5 (cluster): a member that restarts is kept out for as long as a stranger's neighbour is off.
+# Akka 2.8.5: A restarted member cannot rejoin through a data center that has an offline member.
 #
-# Whoever is asked to let it in must first have its former life removed. Where that was the only member
-# of its data center, each other center may do so, once all of its own members have seen that it is
-# down. One of them that is off never does, and nothing downs it by default. The restarted member asks
-# on, is told each time that it will be let in, and stays outside, though all members that run agree.
+# The previous incarnation must be removed before the member can rejoin. If it was the only member of its data
+# center, another data center may remove it, but only after all of that data center's members have seen it as
+# down. An offline member never does, and is not downed by default. The restarted member retries indefinitely,
+# although all running members agree.
 #
 # > all run: it is in again
 # > a member elsewhere is off: it is outside after 40 s

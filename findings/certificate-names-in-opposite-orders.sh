@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Bouncy Castle 1.84 and the JDK write one text of a certificate's name in opposite orders.
+# Bouncy Castle 1.84: Bouncy Castle and the JDK encode the same distinguished name string in opposite orders.
 #
-# The JDK follows RFC 4514, in which a text begins with the last part; Bouncy Castle keeps the order.
-# An issuer made by one and a subject by the other, from the same text, are no chain to the JDK, while
-# Bouncy Castle, which does not mind the order when it compares, finds nothing wrong.
+# The JDK follows RFC 4514, in which the string starts with the last component. Bouncy Castle preserves the
+# written order. If one library creates the issuer and the other creates the subject from the same string, the
+# JDK rejects the chain. Bouncy Castle accepts it, because it ignores the order when comparing.
 #
 # > the text                 CN=root,O=plant
 # > Bouncy Castle's, to JDK  O=plant,CN=root

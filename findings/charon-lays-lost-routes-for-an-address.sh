@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# strongSwan 5.9.8: the daemon does not notice that its routes are deleted, and lays them again for any new address.
+# strongSwan 5.9.8: The daemon does not restore deleted routes until an address is added to the tunnel device.
 #
-# A tunnel with ESP in userspace stands without its route for as long as one waits. An address that has nothing
-# to do with it, given to the tunnel's device and taken away at once, brings the route back.
+# A tunnel with ESP in userspace stays established without its route indefinitely. Adding any unrelated address
+# to the tunnel device, and removing it immediately, restores the route.
 #
 # > begun            10.2.0.0/24
 # > flushed, 5 s on
@@ -54,7 +54,7 @@ ip("address del 192.0.2.1/32 dev ipsec0")
 tell("an address came")
 END
 
-# Two daemons in namespaces of their own, where the folder lies over /usr; ESP is done in userspace.
+# Two daemons in separate namespaces, with the temporary directory overlaid on /usr and ESP in userspace.
 unshare --mount --net --pid --fork --kill-child bash -euo pipefail >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 ip link set lo up

@@ -2,8 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# strongSwan 5.9.8: a daemon without any connection, and with ESP in userspace, sets net.core.xfrm_acq_expires,
-# and leaves it so when it is stopped in good order. The value follows from its settings for retransmissions.
+# strongSwan 5.9.8: The daemon changes net.core.xfrm_acq_expires and does not restore it on exit.
+#
+# This happens even without any connection, with ESP in userspace and after a clean shutdown. The value is
+# derived from the retransmission settings.
 #
 # > before   30
 # > running  165

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# strongSwan 5.9.8 with ESP in userspace: of two tunnels with equal selectors, to a gateway and to its standby, the one
-# that was rekeyed last takes the packets. So an hourly rekey of the standby moves all traffic there, and nobody is told.
-# The first tunnel here ends at 192.0.2.2, the second at 192.0.2.3.
+# strongSwan 5.9.8: Of two tunnels with equal traffic selectors, the one that was rekeyed last gets the traffic.
+#
+# With ESP in userspace, an hourly rekey of the tunnel to a standby gateway therefore moves all traffic to that
+# gateway, without any notification. Here the first tunnel goes to 192.0.2.2 and the second to 192.0.2.3.
 #
 # > both stand      packets go to 192.0.2.3
 # > first rekeyed   packets go to 192.0.2.2

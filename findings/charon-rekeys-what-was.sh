@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# strongSwan 5.9.8: a subnet added to a connection never reaches its tunnel, however often it is rekeyed.
+# strongSwan 5.9.8: A subnet that is added to a connection does not reach the established tunnel, even after a
+# rekey.
 #
-# Both ends load the connection anew, with one subnet more, and list it so. But a rekeying agrees again
-# on what the running tunnel has. Only a tunnel that is ended and begun anew has both.
+# Both ends reload the connection with an additional subnet and list it. However, a rekey negotiates the
+# selectors of the existing CHILD_SA again. Only a newly established tunnel has both subnets.
 #
 # > begun        10.2.0.0/24
 # > configured   10.2.0.0/24 10.3.0.0/24
@@ -62,7 +63,7 @@ list(one.initiate({"child": "net"}))
 tell("begun anew", tunnel())
 END
 
-# Two daemons in namespaces of their own, where the folder lies over /usr; ESP is done in userspace.
+# Two daemons in separate namespaces, with the temporary directory overlaid on /usr and ESP in userspace.
 unshare --mount --net --pid --fork --kill-child bash -euo pipefail >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 ip link set lo up

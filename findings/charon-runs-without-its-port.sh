@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# strongSwan 5.9.8: a daemon whose UDP port 500 is taken runs on, answers, and is never reached.
+# strongSwan 5.9.8: A daemon whose UDP port 500 is in use starts normally, but is never reachable.
 #
-# The port of IPv4 is held by another program, as by a second IKE daemon that was first at boot. charon
-# takes that of IPv6 and starts. Its control socket answers, so whoever checks the process, the socket
-# or the port's number sees nothing wrong; it does not try again when the port is free.
+# Another program, such as a second IKE daemon, has bound the IPv4 port. charon binds the IPv6 port and starts.
+# Its control socket responds, so checks of the process, the socket or the port number all pass. It does not
+# retry when the port becomes free.
 #
 # > control socket answers: 5.9.8
 # > port 500 of IPv4: the other program
@@ -45,7 +45,7 @@ time.sleep(5)
 print("after the other program has ended:", holder("udp", inode))
 END
 
-# A network of its own, where the folder lies over /usr.
+# Runs in a separate network namespace, with the temporary directory overlaid on /usr.
 unshare --mount --net --pid --fork --kill-child --mount-proc bash -euo pipefail >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 ip link set lo up

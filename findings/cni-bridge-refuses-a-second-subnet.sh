@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# CNI plugins 1.1.1: when host-local goes on to the second IPv4 range of a set, the bridge plugin refuses the pod.
+# CNI plugins 1.1.1: The bridge plugin rejects a pod as soon as host-local allocates from a second IPv4 range.
 #
-# host-local takes several ranges so that a node can be given more room. But the plugin that is to be their
-# gateway lets a bridge have one address of IPv4, so all goes well until the first range is full.
+# host-local accepts several ranges so that a node can get more addresses. However, the bridge plugin allows
+# only one IPv4 gateway address per bridge, so pods start only until the first range is full.
 #
 # > pod a: 10.1.0.2/30
 # > pod b: failed to set bridge addr: "cni0" already has an IP address different from 10.2.0.1/24

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# CNI plugins 1.1.1: after a network is renamed, deleting its pods succeeds and frees no address.
+# CNI plugins 1.1.1: After a network is renamed, deleting its pods succeeds but frees no address.
 #
-# host-local keeps what it gave by the network's name, and to delete what is not there is a success.
-# Here a network of one address is renamed while pod a lives; a is deleted, and when the old name comes
-# back its address is still taken. It stays so until somebody removes the file.
+# host-local stores leases under the network name, and deleting a missing lease succeeds. Here a network with
+# one address is renamed while pod a exists, and the pod is then deleted. When the old name is restored, the
+# address is still allocated until its lease file is removed manually.
 #
 # > ADD a to blue: exit 0 10.1.0.2/30
 # > DEL a from green: exit 0

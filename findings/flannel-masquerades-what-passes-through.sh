@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Flannel 0.27.4, with etcd 3.4.23: packets between two pods of its own network are masqueraded on a third node.
+# Flannel 0.27.4: A node masquerades the packets that it routes between the pods of two other nodes.
 #
-# --ip-masq is for what leaves the network. Its rules spare only what comes from the node's own subnet or goes
-# there, so a node that routes between others, as a gateway does, hides one pod from the other. Needs root and Go.
+# --ip-masq is meant for traffic that leaves the pod network. Its rules exempt only traffic from or to the
+# node's own subnet, so a gateway node hides one pod's address from the other. Needs root and Go, and uses etcd
+# 3.4.23.
 #
 # > -s 10.244.5.0/24 -d 10.244.0.0/16 -j RETURN
 # > -s 10.244.0.0/16 -d 10.244.5.0/24 -j RETURN

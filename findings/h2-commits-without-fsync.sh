@@ -2,11 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# H2 2.3.232: with WRITE_DELAY=0, which writes every commit at once, still none waits for the disk.
+# H2 2.3.232: Commits are not synced to disk, even with WRITE_DELAY=0.
 #
-# A commit outlives the death of the process, but not of the machine: H2 syncs when it closes the
-# database, and of a hundred commits before that a cut of the power may leave none. The one fsync that
-# strace sees is this script's own.
+# A commit survives a process crash but not a power failure, because H2 syncs only when it closes the database.
+# All 100 commits below could be lost. The only fsync that strace sees is this script's own.
 #
 # > 100 commits
 # > fsync own

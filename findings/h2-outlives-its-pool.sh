@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# H2 2.3.232 with HikariCP 4.0.3: a closed pool leaves transactions open, and their rows locked.
+# H2 2.3.232: Closing a connection pool leaves its transactions open and their rows locked.
 #
-# HikariCP aborts the connections that are in use when it closes, and H2 does nothing when asked to
-# abort. Nobody can reach the transaction any more, and an embedded database lives on with its
-# process: whoever writes the same key later waits for the lock, every time, until a restart.
+# HikariCP 4.0.3 aborts the connections that are in use when it closes, and H2 ignores the abort. The
+# transaction is then unreachable, and an embedded database lives as long as its process. Every later write to
+# the same key waits for the lock until the process restarts.
 #
 # > the pool is closed: true
 # > the same key afterwards: HYT00 Timeout trying to lock table

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# H2 2.4.240: the index that seems made for "events of this tag after that offset" has all of the tag read.
+# H2 2.4.240: With an index on (tag, event), a poll for new events reads all events of the tag.
 #
-# A journal that keeps tags in a table of their own, as Akka Persistence JDBC does, bounds the offset on
-# one side of a join. H2 does not carry a range over to the other side, prefers the index on (tag, event),
-# and reads every event that the tag ever had: a poll for ten new events costs more each day.
+# Akka Persistence JDBC stores tags in a separate table, and restricts the offset on one side of a join. H2 does
+# not propagate the range to the other side and prefers the index on (tag, event). A poll for ten new events
+# therefore becomes slower as the journal grows.
 #
 # > without the index: 12 rows scanned first
 # > with the index: 1001 rows scanned first

@@ -2,11 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# iproute2 6.1.0: of a routing table that holds nothing yet, ip -j prints half an array.
+# iproute2 6.1.0: For a routing table that never had a route, ip -j prints invalid JSON.
 #
-# A table comes to be with its first route. Asked for one before that, ip fails, which a reader may
-# expect, but has begun its JSON already: one opening bracket, that no parser takes. Once a route was
-# there, and is gone again, the same question gets an empty array and succeeds.
+# The kernel creates a table with its first route. Before that, ip fails as expected, but has already printed an
+# opening bracket. After a route was added and removed, the same command succeeds and prints an empty array.
 #
 # > before the first route: [ (exit code 2)
 # > with one: [{"dst":"198.51.100.0/24","dev":"lo","scope":"link","flags":[]}] (exit code 0)

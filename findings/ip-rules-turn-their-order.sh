@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# iproute2 6.1.0: rules without a priority go before each other, until somebody has one of priority 1.
+# iproute2 6.1.0: If a rule with priority 1 exists, rules added without a priority are evaluated in the opposite
+# order.
 #
-# Each gets the number below the first rule after the kernel's own, so the later of two is asked first,
-# which wg-quick relies on. No number is below 0, and equal ones are asked as they came: a program that
-# wants to be first, and takes priority 1, turns the order of the rules that others add afterwards.
+# A rule without a priority gets the number below that of the first rule after the kernel's own. The later of
+# two rules is therefore evaluated first, which wg-quick relies on. No priority is below 0, and rules with equal
+# priority are evaluated in insertion order. A program that uses priority 1 thus reverses the rules that others
+# add later.
 #
 # > beside priority 100: 98 second, 99 first, 100 other
 # > beside priority 1: 0 first, 0 second, 1 other

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# JDK 25: a class archive takes plain lambdas and leaves out those that can be serialized.
+# JDK 25: A class archive omits serializable lambdas, which include all Scala lambdas.
 #
-# Nothing says so: the archive is made, and used. Scala makes every lambda serializable, so a program that
-# stands on its libraries makes hundreds of classes anew at each start, which its archive was to spare it.
+# The JVM creates and uses the archive without a warning. A program that uses Scala libraries therefore still
+# generates hundreds of classes at each start.
 #
 # > plain: from the archive
 # > serializable: made anew

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# JDK 25: -Xshare:auto, "use the class archive if possible", complains on standard output.
+# JDK 25: With -Xshare:auto, an outdated class archive causes warnings on standard output.
 #
-# A class archive is of one build of the JVM. After an update of the JDK every command that names the
-# old archive works, ends with 0, and has these lines before what it prints, where programs read.
+# A class archive matches one build of the JVM. After a JDK update, a command that uses the old archive still
+# works and exits with 0, but these lines precede its output and break programs that parse it.
 #
 # > [warning][cds] The shared archive file was created by a different version or build of HotSpot
 # > [error  ][cds] An error has occurred while processing the shared archive file. Run with -Xlog:aot,cds for details.

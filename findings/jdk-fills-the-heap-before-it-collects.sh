@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# JDK 25: the serial collector lets the old generation grow to -Xmx before it collects it.
+# JDK 25: The serial collector grows the old generation to -Xmx before it collects it.
 #
-# A program holds 8 MB, which it replaces piece by piece. JDK 21 collects when the old generation is as full as it
-# is large, and stays small. 25 makes it larger instead, so a generous limit on a small machine is what the program takes.
+# The program has 8 MB of live data, which it replaces piece by piece. JDK 21 collects when the old generation
+# is full, and the heap stays small. JDK 25 expands the heap instead, so the program uses all of a generous
+# limit.
 #
 # > 21.0.4.1: below 64 MB of 256
 # > 25.0.2.1: above 192 MB of 256

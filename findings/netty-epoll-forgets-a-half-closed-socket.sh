@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Netty 4.2.21: with ALLOW_HALF_CLOSURE, a large answer to a client that has ended its half fails on epoll, and not on NIO.
+# Netty 4.2.21: A large response to a client that has half-closed its connection fails with epoll, but not with
+# NIO.
 #
-# When nothing is left to wait for, the socket is taken out of epoll. To wait for room to write, it is
-# then modified there, where it would have to be added again.
+# With ALLOW_HALF_CLOSURE, Netty removes the socket from epoll when there are no events left to wait for. To
+# wait until the socket is writable, it then modifies the registration instead of adding the socket again.
 #
 # > nio: written
 # > epoll: epoll_ctl(..) failed with error(-2): No such file or directory

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# nftables 1.0.6: "nft -j list" leaves the ports out of a rule that iptables made.
+# nftables 1.0.6: The JSON listing omits the ports of a rule that iptables created.
 #
-# Two rules for different ports are one and the same in JSON, with exit code 0, while the plain
-# listing has the ports. So no program can compare or restore such rules by their JSON.
+# Two rules for different ports are identical in the output of "nft -j list", which exits with 0. The plain
+# listing shows the ports. A program therefore cannot compare or restore such rules from their JSON.
 #
 # > tcp dport { 80, 443 }
 # > tcp dport { 25, 587 }
@@ -20,7 +20,7 @@ apt-get -qq -o APT::Sandbox::User=root download nftables=1.0.6* libnftables1=1.0
   libedit2 libbsd0 libmd0 libgmp10 libjansson4 libmnl0
 for package in *.deb; do dpkg -x "$package" .; done
 
-# In namespaces of its own, where the folder lies over /usr.
+# Runs in separate namespaces, with the temporary directory overlaid on /usr.
 unshare --mount --net bash -euo pipefail >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 iptables-nft -A INPUT -p tcp -m multiport --dports 80,443 -j ACCEPT

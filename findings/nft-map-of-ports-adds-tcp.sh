@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# nftables 1.0.6: a rule that translates by a map of "address . port" is taken together with its map, and not later.
+# nftables 1.0.6: A NAT rule with an address-and-port map is accepted in the transaction that creates the map,
+# but not later.
 #
-# The map's ports are of any transport ("th dport"). Once the map is read back from the kernel, the very same rule is
-# refused. With "tcp dport" in the map's type it is taken, and matches TCP alone, whatever its key says of the protocol.
+# The ports in the map match any transport protocol ("th dport"). After nft has read the map back from the
+# kernel, it rejects the same rule. With "tcp dport" in the type of the map, the rule is accepted but matches
+# only TCP, regardless of the protocol in its key.
 #
 # > together: taken
 # > later: conflicting protocols specified: ip vs. th
@@ -18,7 +20,7 @@ apt-get -qq -o APT::Sandbox::User=root download nftables=1.0.6* libnftables1=1.0
   libnftnl11 libxtables12 libedit2 libbsd0 libmd0 libgmp10 libjansson4 libmnl0
 for package in *.deb; do dpkg -x "$package" .; done
 
-# In namespaces of its own, where the folder lies over /usr.
+# Runs in separate namespaces, with the temporary directory overlaid on /usr.
 unshare --mount --net bash -eu >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 map() { echo "flush ruleset; add table inet t; add chain inet t c

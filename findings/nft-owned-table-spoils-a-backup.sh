@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# nftables 1.0.6: while a program owns a table, what 'nft list ruleset' prints cannot be loaded back.
+# nftables 1.0.6: While a program owns a table, a listing of the ruleset cannot be loaded again.
 #
-# A table with the flag "owner" outlives 'nft flush ruleset', which is what a daemon wants of it. But it
-# is listed like any other, only its owner may write to it, and a file is one transaction: so none of the
-# other tables is restored either, until that program has ended.
+# A table with the flag "owner" survives "nft flush ruleset", as a daemon would want. However, it is listed like
+# any other table, only its owner may write to it, and a file is loaded in one transaction. No table can
+# therefore be restored until that program exits.
 #
 # > while the owner runs: Operation not permitted
 # > tables: held
@@ -20,7 +20,7 @@ apt-get -qq -o APT::Sandbox::User=root download nftables=1.0.6* libnftables1=1.0
   libnftnl11 libxtables12 libedit2 libbsd0 libmd0 libgmp10 libjansson4 libmnl0
 for package in *.deb; do dpkg -x "$package" .; done
 
-# In namespaces of its own, where the folder lies over /usr.
+# Runs in separate namespaces, with the temporary directory overlaid on /usr.
 unshare --mount --net bash -euo pipefail >seen <<'END'
 mount -t overlay -o lowerdir="$PWD/usr:/usr" overlay /usr
 restore() {

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# picocli 4.7.7: naming a flag that is on by default turns it off.
+# picocli 4.7.7: Passing a flag whose default is true sets it to false.
 #
-# A flag on the command line gets the opposite of its default, not "true". So whoever lets a flag
-# begin as true turns round what every script that already names it asks for.
+# A flag on the command line gets the opposite of its default instead of "true". Changing the default to true
+# therefore inverts the behavior of every script that already passes the flag.
 #
 # > paint           color=true
 # > paint --color   color=false

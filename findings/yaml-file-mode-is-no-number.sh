@@ -2,10 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# snakeyaml-engine 3.0.1: the file mode 0644 of a Kubernetes manifest is a text, or the number 644.
+# snakeyaml-engine 3.0.1: The file mode 0644 in a Kubernetes manifest is parsed as a string or as the decimal
+# number 644.
 #
-# Kubernetes reads YAML 1.1, where 0644 is octal: 420. YAML 1.2 has no such numbers, and the engine's
-# default, the JSON schema, does not know "~" either. Its elder sister snakeyaml reads as Kubernetes.
+# Kubernetes reads YAML 1.1, in which 0644 is octal for 420. YAML 1.2 has no such syntax, and the default JSON
+# schema of snakeyaml-engine does not recognize "~" either. The older snakeyaml library parses both as
+# Kubernetes does.
 #
 # >                          0644           ~
 # > snakeyaml 2.5            Integer 420    null

@@ -1,4 +1,4 @@
-# Names are FabEdge's wherever it has the same; docs/how-to/install-with-helm.md answers for all its others.
+# Names are FabEdge's wherever it has the same; docs/reference/helm-values.md answers for all its others.
 
 cluster:
   # The fabric's name, as given to 'selvedge enroll authority'. Members of Communities are NAME.NODE.

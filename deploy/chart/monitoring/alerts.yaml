@@ -1,4 +1,4 @@
-# Prometheus rules for docs/reference/metrics.md; docs/how-to/operate.md says what to do of each.
+# Prometheus rules for docs/reference/metrics.md; docs/how-to/troubleshooting.md says what to do of each.
 groups:
 - name: selvedge
   rules:

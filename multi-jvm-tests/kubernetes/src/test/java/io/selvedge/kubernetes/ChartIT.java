@@ -150,7 +150,7 @@ class ChartIT {
 
     @Test
     void documentsEveryFabEdgeValue() throws IOException {
-        var page = Files.readString(Path.of("../../docs/how-to/install-with-helm.md"));
+        var page = Files.readString(Path.of("../../docs/reference/helm-values.md"));
         JsonNode values =
                 new ObjectMapper()
                         .valueToTree(

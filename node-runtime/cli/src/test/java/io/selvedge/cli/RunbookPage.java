@@ -27,10 +27,10 @@ final class RunbookPage {
         for (var line : Files.readAllLines(PAGE)) {
             if (!code && line.startsWith("#")) {
                 inside = line.replaceFirst("#+ ", "").equals(section);
-            } else if (line.startsWith("```")) {
+            } else if (line.strip().startsWith("```")) {
                 code = !code;
             } else if (inside && code) {
-                lines.add(line);
+                lines.add(line.strip());
             }
         }
         assertThat(lines).as("commands in section '%s'", section).isNotEmpty();

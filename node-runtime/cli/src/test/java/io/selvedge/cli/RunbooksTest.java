@@ -66,7 +66,7 @@ class RunbooksTest {
         assertNodesAcceptNewManifest();
 
         var grantsBeforeMove = fabric.view("edge1").grants();
-        runSection("Move to another machine");
+        runSection("Move the authority to another host");
         assertThat(fabric.view("edge1").grants())
                 .as("no grant is republished")
                 .isEqualTo(grantsBeforeMove);
@@ -79,12 +79,12 @@ class RunbooksTest {
         assertNodesAcceptNewManifest();
 
         fabric.cutOff("edge4");
-        runSection("Restore");
+        runSection("Restore the journal");
         assertThat(granted("cloud1")).as("restored").isEqualTo(granted);
         assertNodesAcceptNewManifest();
 
         deleteAuthorityDirectory();
-        runSection("The authority's folder is lost");
+        runSection("Restore the authority directory");
         assertThat(granted("cloud1"))
                 .as("grants after restoring the authority directory")
                 .isEqualTo(granted);
@@ -100,7 +100,7 @@ class RunbooksTest {
         for (var node : cloud) {
             Files.delete(hostPath(node, "/etc/selvedge/enrolment/authority.key"));
         }
-        runSection("The key is lost as well");
+        runSection("Replace a lost or stolen authority key");
         assertThat(granted("cloud1")).as("grants under a new authority key").isEqualTo(granted);
         assertNodesAcceptNewManifest();
         for (var edge : EDGES) {
@@ -112,7 +112,7 @@ class RunbooksTest {
                 .as("the CA is unchanged, so existing nodes trust new nodes")
                 .hasContent(issuer);
         var next = RunbookFabric.replaceIssuer(hostPath("cloud1", AUTHORITY));
-        runSection("The CA is lost");
+        runSection("Recover from a lost CA");
         assertThat(RunbookFabric.issuer(hostPath("cloud1", "/etc/selvedge/enrolment")))
                 .isEqualTo(next);
     }

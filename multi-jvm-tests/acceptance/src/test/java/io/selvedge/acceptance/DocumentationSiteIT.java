@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.acceptance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.lab.Exec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Builds the documentation site with {@code docs/build}, which fails on a broken relative link or
+ * anchor. The site includes the Markdown files outside {@code docs/}, so the build checks them too.
+ * Requires Python with venv and npm, and fails without them.
+ */
+@Tag("slow")
+class DocumentationSiteIT {
+    private static final Path CHECKOUT = LabUnderTest.checkout();
+    private static final Path SITE = CHECKOUT.resolve("target/site");
+    private static final String BUILD = CHECKOUT.resolve("docs/build").toString();
+
+    @BeforeAll
+    static void buildSite() {
+        Exec.runOrThrow(List.of(BUILD), "");
+    }
+
+    @Test
+    void includesMarkdownFilesOutsideDocs() {
+        for (var page : List.of("index.html", "SECURITY.html", "node-runtime/edge/index.html")) {
+            assertThat(SITE.resolve("repository").resolve(page)).isNotEmptyFile();
+        }
+    }
+
+    @Test
+    void indexesPagesForSearch() {
+        assertThat(SITE.resolve("search/search_index.json"))
+                .content()
+                .contains("getting-started/explore-a-lab.html", "repository/SECURITY.html");
+    }
+
+    @Test
+    void loadsNothingFromOtherHosts() throws IOException {
+        try (var files = Files.walk(SITE)) {
+            for (var page : files.filter(file -> file.toString().endsWith(".html")).toList()) {
+                assertThat(page)
+                        .content()
+                        .doesNotContainPattern("<(script|link|img)[^>]* (src|href)=\"(https?:)?//");
+            }
+        }
+        assertThat(SITE.resolve("getting-started/run-the-demo.html"))
+                .content()
+                .contains("class=\"mermaid\"", "src=\"../assets/mermaid/mermaid.min.js\"");
+        assertThat(SITE.resolve("assets/mermaid/mermaid.min.js")).isNotEmptyFile();
+    }
+
+    @Test
+    void rejectsBrokenLinksInsideAndOutsideDocs(@TempDir Path project) throws IOException {
+        Files.writeString(
+                project.resolve("mkdocs.yml"),
+                """
+                INHERIT: %s/mkdocs.yml
+                hooks: [%s/docs/hooks.py]
+                nav: [index.md]
+                """
+                        .formatted(CHECKOUT, CHECKOUT));
+        Files.writeString(
+                Files.createDirectory(project.resolve("docs")).resolve("index.md"),
+                "# Home\n[a](../Missing.java) [b](../NOTES.md#no-section) [c](../NOTES.md#notes)");
+        Files.writeString(
+                project.resolve("NOTES.md"),
+                "# Notes\n[d](missing.md) [e](docs/index.md#no-heading) [f](mkdocs.yml)");
+
+        var result = Exec.run(List.of(BUILD, "--config-file", project + "/mkdocs.yml"), "");
+
+        assertThat(result.code()).isNotZero();
+        assertThat(result.out() + result.err())
+                .contains("Missing.java", "#no-section", "missing.md", "#no-heading")
+                .contains("Aborted with 4 warnings");
+    }
+}
