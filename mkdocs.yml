@@ -55,7 +55,7 @@ nav:
       - concepts/glossary.md
       - repository/ARCHITECTURE.md
       - concepts/
-      - Design decisions: [adr/]
+      - Design decisions: [adr/README.md, adr/]
   - Reference:
       - reference/
   - Project:
