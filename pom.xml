@@ -35,21 +35,21 @@
     <test.forks>2</test.forks>
     <!-- Selects tests by JUnit tag expression. ./selvedge test sets it; see TESTING.md. -->
     <test.groups>any() | none()</test.groups>
-    <!-- Most tests end before a second compiler has paid; where worlds are simulated, it does. -->
+    <!-- Most tests are too short to benefit from the C2 compiler. Simulations do benefit. -->
     <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
     <test.classes>${project.build.directory}/test-classes</test.classes>
-    <!-- Keeps libraries out of the log of all modules' tests. -->
+    <!-- Suppresses library logging in the tests of all modules. -->
     <quiet.tests>${maven.multiModuleProjectDirectory}/.mvn/tests</quiet.tests>
     <argLine>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:disable ${test.compilers} -Dakka.stdout-loglevel=OFF -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Akka 2.8.5 is the newest core whose change date has passed: never 2.8.6 or later. -->
+    <!-- Akka 2.8.5 is the newest release past its BSL change date. Do not upgrade to 2.8.6 or later. -->
     <akka.version>2.8.5</akka.version>
     <scala.version>2.13.11</scala.version>
-    <!-- What the authority's journal is made of; each the newest that is open source with Akka 2.8.5. -->
+    <!-- The journal libraries: the newest open-source releases that work with Akka 2.8.5. -->
     <akka-persistence-jdbc.version>5.2.1</akka-persistence-jdbc.version>
     <akka-projection.version>1.4.0</akka-projection.version>
-    <!-- The newest whose change date has passed, like Akka's. -->
+    <!-- The newest release past its BSL change date. -->
     <akka-http.version>10.5.3</akka-http.version>
     <akka-management.version>1.4.0</akka-management.version>
     <slick.version>3.4.1</slick.version>
@@ -63,7 +63,7 @@
     <bouncycastle.version>1.84</bouncycastle.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
     <asm.version>9.10.1</asm.version>
-    <!-- 8 has Jackson 3, beside the 2 that Akka has. -->
+    <!-- Version 8 would add Jackson 3 to the Jackson 2 that Akka uses. -->
     <kubernetes-client.version>7.9.0</kubernetes-client.version>
     <netty.version>4.2.21.Final</netty.version>
     <jib.version>0.28.1</jib.version>
@@ -75,7 +75,7 @@
     <json-schema-validator.version>1.5.9</json-schema-validator.version>
 
     <junit.version>6.1.3</junit.version>
-    <!-- The newest that prints no words of its own into every run: 1.10 does. -->
+    <!-- Version 1.10 prints an unsolicited message in every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <jazzer.version>0.30.0</jazzer.version>
     <dnsjava.version>3.6.5</dnsjava.version>
@@ -249,7 +249,7 @@
         <artifactId>akka-distributed-data_2.13</artifactId>
         <version>${akka.version}</version>
         <exclusions>
-          <!-- For durable data, of which there is none; it brings a dozen jars. -->
+          <!-- Needed only for durable Distributed Data, which is unused. It adds a dozen jars. -->
           <exclusion><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></exclusion>
         </exclusions>
       </dependency>
@@ -318,7 +318,7 @@
         <artifactId>postgresql</artifactId>
         <version>${postgresql.version}</version>
         <exclusions>
-          <!-- Annotations alone. -->
+          <!-- Contains only annotations. -->
           <exclusion><groupId>org.checkerframework</groupId><artifactId>checker-qual</artifactId></exclusion>
         </exclusions>
       </dependency>
@@ -475,7 +475,7 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.0</version>
           <configuration>
-            <!-- Where tests share a jar, each module keeps what it says of its own runs. -->
+            <!-- Excludes each module's own test configuration from the shared test jar. -->
             <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude></excludes>
             <archive><addMavenDescriptor>false</addMavenDescriptor></archive>
           </configuration>
@@ -527,7 +527,7 @@
                   <excludes>
                     <exclude>com.typesafe.akka:*:[2.8.6,)</exclude>
                   </excludes>
-                  <!-- Akka HTTP counts otherwise: the change date of 10.5.3 was 2026-10-16. -->
+                  <!-- Akka HTTP has its own versions. The change date of 10.5.3 was 2026-10-16. -->
                   <includes>
                     <include>com.typesafe.akka:akka-http_2.13:[10.5.3]</include>
                     <include>com.typesafe.akka:akka-http-core_2.13:[10.5.3]</include>
@@ -546,7 +546,7 @@
         <version>3.16.0</version>
         <configuration>
           <compilerArgs>
-            <!-- Else a JVM makes classes for each shape of concatenation, at each start. -->
+            <!-- Otherwise the JVM generates classes for string concatenation at every start. -->
             <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
@@ -554,7 +554,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <!-- Names of local variables would be a tenth of what an edge loads. -->
+              <!-- Local variable names would make up 10% of the class data that an edge loads. -->
               <debuglevel>lines,source</debuglevel>
             </configuration>
           </execution>
@@ -565,7 +565,7 @@
         <version>3.6.1</version>
         <configuration>
           <trimStackTrace>true</trimStackTrace>
-          <!-- Many tests wait for clusters, databases and clocks, and others compute meanwhile. -->
+          <!-- Tests run in parallel, because many of them wait for clusters, databases and timers. -->
           <forkCount>${test.forks}</forkCount>
           <groups>${test.groups}</groups>
           <systemPropertyVariables>

@@ -13,10 +13,10 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>actors</artifactId>
-  <description>The authority: what it decides, and the actors that hold it</description>
+  <description>The authority's entities, and the actors that run them</description>
 
   <properties>
-    <!-- FailoverTest waits most of a minute: it begins early, and others compute meanwhile. -->
+    <!-- The failover test mostly waits, so it starts early and runs in parallel with other tests. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 

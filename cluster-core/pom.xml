@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>cluster-core</artifactId>
-  <description>Records, merge, gossip core and planner (pure); Akka settings and downing; keys</description>
+  <description>Records, gossip and the planner (without I/O), Akka cluster membership, and keys</description>
 
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-javalite</artifactId></dependency>
@@ -27,9 +27,9 @@
         <exclusion><groupId>com.typesafe.akka</groupId><artifactId>akka-distributed-data_2.13</artifactId></exclusion>
       </exclusions>
     </dependency>
-    <!-- Signs and verifies twenty times as fast as a JDK does, and edges do little else. -->
+    <!-- Signs and verifies 20 times faster than the JDK, and this is most of an edge's work. -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId></dependency>
-    <!-- Mints keys and certificates: for who enrols nodes, while an edge only has its own. -->
+    <!-- Creates keys and certificates during enrollment. Edges do not need it. -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
@@ -66,7 +66,7 @@
 
   <profiles>
     <profile>
-      <!-- ./selvedge bench jmh [PATTERN]: benchmarks have classes of their own, with what JMH makes. -->
+      <!-- Used by ./selvedge bench jmh [PATTERN]. Benchmarks and JMH's generated code compile separately. -->
       <id>bench</id>
       <properties>
         <bench>.*</bench>
@@ -88,7 +88,7 @@
                       <version>${jmh.version}</version>
                     </path>
                   </annotationProcessorPaths>
-                  <!-- What JMH generates is not ours to warn about. -->
+                  <!-- Disables warnings for the code that JMH generates. -->
                   <compilerArgs combine.self="override"/>
                   <showWarnings>false</showWarnings>
                 </configuration>

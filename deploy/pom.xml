@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>deploy</artifactId>
-  <description>What makes images and a Debian package of a build; none of it ships</description>
+  <description>Build tools for the container images and the Debian package; never shipped</description>
 
   <dependencies>
     <dependency>
@@ -33,7 +33,7 @@
     <finalName>deploy</finalName>
     <plugins>
       <plugin>
-        <!-- jib's own dependencies do not agree with each other. -->
+        <!-- Jib's dependencies have conflicting versions. -->
         <artifactId>maven-enforcer-plugin</artifactId>
         <configuration><rulesToSkip>dependencyConvergence</rulesToSkip></configuration>
       </plugin>
@@ -55,7 +55,7 @@
 
   <profiles>
     <profile>
-      <!-- ./selvedge package lays the files out, and calls this. -->
+      <!-- ./selvedge package stages the files and then runs this profile. -->
       <id>deb</id>
       <properties><package>${project.basedir}/../target/package</package></properties>
       <build>

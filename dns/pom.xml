@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>dns</artifactId>
-  <description>The name server of a node: answers from records, and forwards the rest</description>
+  <description>The DNS server of a node, which answers from records and forwards other queries</description>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId></dependency>
@@ -27,7 +27,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

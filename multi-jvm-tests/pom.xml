@@ -14,7 +14,7 @@
   </parent>
   <artifactId>multi-jvm-tests</artifactId>
   <packaging>pom</packaging>
-  <description>Many nodes on one machine: simulated, in a laboratory, and under test</description>
+  <description>The simulator, the lab and the multi-node tests</description>
 
   <modules>
     <module>testkit</module>

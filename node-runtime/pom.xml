@@ -14,7 +14,7 @@
   </parent>
   <artifactId>node-runtime</artifactId>
   <packaging>pom</packaging>
-  <description>What runs on nodes, by where it runs</description>
+  <description>The modules that run on nodes</description>
 
   <modules>
     <module>jvici</module>

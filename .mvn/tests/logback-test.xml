@@ -1,11 +1,11 @@
-<!-- The log of a test run is for the tests' own words, and for errors that none of them provokes. -->
+<!-- Logs only errors that no test provokes, so that the tests' own output stays readable. -->
 <configuration>
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
     <filter class="ch.qos.logback.classic.filter.ThresholdFilter"><level>ERROR</level></filter>
     <encoder><pattern>%d{HH:mm:ss.SSS} %level %logger{0} %msg%n</pattern></encoder>
   </appender>
   <root level="ERROR"><appender-ref ref="STDOUT"/></root>
-  <!-- Tests make these fail, and look at what comes of it. -->
+  <!-- Tests provoke errors in these components on purpose. -->
   <logger name="akka.actor.typed.Behavior$" level="OFF"/>
   <logger name="io.selvedge.actors.sharding.Counter" level="OFF"/>
   <logger name="io.selvedge.actors.behavior.EntityBehavior" level="OFF"/>

@@ -1,52 +1,67 @@
-# Names are FabEdge's wherever it has the same; docs/how-to/install-with-helm.md answers for all its others.
+# Values have the same names as in FabEdge's chart where possible. For FabEdge's other values, see
+# docs/how-to/install-with-helm.md.
 
 cluster:
-  # The fabric's name, as given to 'selvedge enroll authority'. Members of Communities are NAME.NODE.
+  # Required. The name of the fabric, as passed to 'selvedge enroll authority --fabric'.
+  # Communities refer to nodes as NAME.NODE.
   name: ""
-  # The Node on which edges' tunnels end. It has the label node-role.kubernetes.io/connector, and keeps the authority:
-  # another can be named only with its files, from a backup.
+  # Required. The Node that terminates the edges' tunnels and runs the authority. It must have the
+  # label node-role.kubernetes.io/connector. To move to another Node, restore a backup there.
   connectorNode: ""
-  # By which edges reach it on UDP 500 and 4500 and TCP 7949: addresses, or host names.
+  # Required. The IP addresses or host names at which edges reach the connector, on UDP ports 500
+  # and 4500 and TCP port 7949.
   connectorPublicAddresses: []
-  # Another UDP port of those addresses, which leads to its 4500; and a TCP port, as 443, for edges whose UDP does not pass.
+  # An alternative public UDP port that is forwarded to the connector's port 4500. The default of
+  # 500 uses the standard ports 500 and 4500.
   connectorPublicPort: 500
+  # A TCP port, such as 443, for edges whose UDP traffic is blocked. 0 disables tunnels over TCP.
   connectorTCPPort: 0
-  # For more than some hundred edges: eight more IKE daemons on each connector, at UDP 4511 to 4518.
+  # Runs eight additional IKE daemons on each connector, on UDP ports 4511 to 4518. Enable this for
+  # more than a few hundred edges.
   connectorWorkers: false
-  # Connectors that carry beside it, as [{ node: cloud2, publicAddresses: [203.0.113.10] }]: see docs/concepts/paths.md.
+  # Additional connectors. See docs/concepts/paths.md.
+  # Example: [{ node: cloud2, publicAddresses: [203.0.113.10] }]
   moreConnectors: []
-  # Where pods are, and Services.
+  # Required. The pod CIDRs of the cluster, for example [10.244.0.0/16].
   clusterCIDR: []
+  # Required. The Service CIDRs of the cluster, for example [10.96.0.0/12].
   serviceClusterIPRange: []
-  # flannel or calico, where that attaches the cloud's pods; "" where Selvedge attaches all. Once set, it stays.
+  # The CNI on cloud nodes: flannel, calico, or "" if Selvedge is the CNI on all nodes. It cannot
+  # be changed once set.
   cniType: ""
-  # Where edges have their pod CIDRs from, unless their Nodes name one. Calico needs it.
+  # The IPv4 and IPv6 pools for the pod CIDRs of edges whose Node specifies none, and the prefix
+  # length that each edge gets. A pool is required with Calico.
   edgePodCIDR: ""
   edgeCIDRMaskSize: 24
   edgePodCIDR6: ""
   edgeCIDRMaskSize6: 120
-  # Where the nodes' own addresses in the fabric lie; "" takes a free /16 of 100.64.0.0/10.
+  # The CIDR for the fabric addresses of nodes. "" selects a free /16 in 100.64.0.0/10.
   fabricCIDR: ""
-  # { cloud: [...], edges: [...] }: hosts with an InternalIP in these are reached by it, from pods of the other side.
+  # Host networks, as { cloud: [...], edges: [...] }. Edge pods can reach cloud nodes, and cloud
+  # pods can reach edges, at an InternalIP in these CIDRs.
   nodeCIDRs: {}
-  # HOST:PORT of the API server, where no kube-proxy serves the Service 'kubernetes' on the connector's host.
+  # The API server as HOST:PORT. Set it if no kube-proxy serves the 'kubernetes' Service on the
+  # connector's host.
   apiServer: ""
 
 image:
-  # Where you have put what './selvedge images' built. "localhost" is what 'ctr images import' calls them.
+  # The registry with the images that './selvedge images' builds. Use "localhost" for images loaded
+  # with 'ctr images import'.
   registry: localhost
-  # "" is the chart's appVersion.
+  # The image tag. "" uses the chart's appVersion.
   tag: ""
-  # Names of Secrets in the namespace selvedge.
+  # The names of image pull Secrets in the selvedge namespace.
   pullSecrets: []
 
 agent:
-  # DaemonSet, or Pods: bare ones, that need nothing of any API once they have joined.
+  # DaemonSet, or Pods for standalone pods that need no Kubernetes API access after they have
+  # joined.
   placement: DaemonSet
-  # For all edges: LOG_LEVEL, SYNC_PERIOD, AUTO_NETWORKING, ENABLE_DNS, ENABLE_PROXY, DNS_CLUSTER_DOMAIN,
-  # CNI_BRIDGE_NAME, DUMMY_INTERFACE_NAME. Names and Services are served unless these say "false".
+  # Arguments for all edge agents: LOG_LEVEL, SYNC_PERIOD, AUTO_NETWORKING, ENABLE_DNS,
+  # ENABLE_PROXY, DNS_CLUSTER_DOMAIN, CNI_BRIDGE_NAME and DUMMY_INTERFACE_NAME. DNS and the Service
+  # proxy are enabled unless set to "false".
   args: {}
-  # { repository, tag }, where they are others than image's.
+  # Overrides the image, as { repository, tag }.
   image: {}
   resources: { requests: { cpu: 50m, memory: 160Mi } }
 
@@ -54,7 +69,9 @@ cloudAgent:
   resources: { requests: { cpu: 50m, memory: 256Mi } }
 
 connector:
+  # 4 or higher enables debug logging.
   logLevel: 3
+  # The interval between full checks of the host's network state.
   syncPeriod: 30s
   image: {}
   resources: { requests: { cpu: 250m, memory: 512Mi } }
@@ -63,22 +80,26 @@ strongswan:
   image: {}
 
 operator:
-  # Beside Calico: disabled IPPools for edges, without which it masquerades what goes there.
+  # With Calico, maintains disabled IPPools for the edges' pod CIDRs. Without them, Calico
+  # masquerades traffic to edges.
   autoKeepIPPools: true
-  # Days after which certificates end; 0 for never. They are renewed over the fabric, and no tunnel rests on them.
+  # The lifetime of node certificates in days; 0 means no expiry. Certificates are renewed over the
+  # fabric, and tunnels do not depend on them.
   certValidityPeriod: 0
 
 uninstall:
-  # Whether 'helm uninstall' leaves all hosts as they were; else tunnels and keys stay.
+  # Whether 'helm uninstall' removes Selvedge from all hosts. If false, tunnels and keys remain.
   hosts: true
-  # Whether the connector's own files go too: the authority, its audit, and its keys. Else another install goes on with them.
+  # Whether 'helm uninstall' also deletes the authority, its audit history and its keys from the
+  # connector. If false, a later installation reuses them.
   authority: false
 
-# Policies by which the API server refuses prefixes that overlap, and kubelets that annotate their own Nodes.
+# Installs admission policies that reject overlapping CIDRs, and prevent kubelets from changing the
+# fabedge.io annotations of their Nodes.
 admission: true
 
 monitoring:
-  # A PrometheusRule, for the Prometheus operator.
+  # Creates a PrometheusRule with alerts, for the Prometheus Operator.
   rules: false
-  # A ConfigMap with the label grafana_dashboard.
+  # Creates a Grafana dashboard, as a ConfigMap with the label grafana_dashboard.
   dashboard: false

@@ -1,4 +1,4 @@
-# The cloud's pods are Calico's.
+# A fabric whose cloud nodes use Calico as their CNI.
 apiVersion: selvedge.io/v1alpha1
 kind: Fabric
 metadata: { name: beijing }

@@ -1,4 +1,4 @@
-# For `selvedge lab` only. It lays out the cloud's own network as its CNI would, by VXLAN.
+# Used only by `selvedge lab`, which emulates the cloud's CNI with VXLAN.
 apiVersion: selvedge.io/v1alpha1
 kind: Lab
 metadata: { name: calico }

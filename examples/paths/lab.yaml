@@ -1,4 +1,4 @@
-# Two connectors, and an edge behind each kind of NAT: see docs/concepts/paths.md.
+# Two connectors, and one edge behind each type of NAT. See docs/concepts/paths.md.
 apiVersion: selvedge.io/v1alpha1
 kind: Lab
 metadata: { name: paths }

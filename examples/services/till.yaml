@@ -1,4 +1,4 @@
-# A Service for the lab of examples/demo, whose pods answer on TCP 8080 and UDP 8053.
+# A Service for the lab in examples/demo, whose pods listen on TCP 8080 and UDP 8053.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
     - { name: web, port: 80, targetPort: 8080 }
     - { name: echo, port: 53, protocol: UDP, targetPort: 8053 }
 ---
-# In a cluster a controller writes this.
+# In a Kubernetes cluster, the EndpointSlice controller creates this object.
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata:

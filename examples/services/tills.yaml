@@ -1,4 +1,4 @@
-# The same pods without a ClusterIP, and with a name in FabEdge's zone: tills.default.svc.global.
+# A headless Service for the same pods, also published as tills.default.svc.global.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# Two connectors, and two edges that have no way to each other but the relay.
+# Two connectors, and two edges that can reach each other only through the relay.
 apiVersion: selvedge.io/v1alpha1
 kind: Lab
 metadata: { name: standby }

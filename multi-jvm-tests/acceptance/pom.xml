@@ -13,27 +13,27 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>acceptance</artifactId>
-  <description>Acceptance and chaos: forked nodes in network namespaces</description>
+  <description>Acceptance and chaos tests with real node processes in network namespaces</description>
 
   <properties>
     <test.compilers>-XX:+TieredCompilation</test.compilers>
-    <!-- Labs that run at the same time. The full level has two, which fill two cores. -->
+    <!-- The number of labs that run in parallel. The full test level uses two, one per core. -->
     <lab.forks>1</lab.forks>
-    <!-- The class archives to record first. The default level has none, like a first demo. -->
+    <!-- The class archives to create first. The default level uses none, like a first demo run. -->
     <lab.archives/>
   </properties>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>devtools</artifactId><scope>test</scope></dependency>
     <dependency>
-      <!-- Only so that it is tested before: both fill two cores. -->
+      <!-- Only orders the build: the tests of each module need two cores. -->
       <groupId>io.selvedge</groupId><artifactId>kubernetes</artifactId><version>${project.version}</version>
       <type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
     <dependency>
-      <!-- Only so that it is built before: it makes the images. -->
+      <!-- Only orders the build: this module builds the images. -->
       <groupId>io.selvedge</groupId>
       <artifactId>deploy</artifactId>
       <version>${project.version}</version>
@@ -64,19 +64,19 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <!-- Nodes run from the staged jars; without that folder, from the class path. -->
+            <!-- Nodes run from the staged jars, or from the class path if that directory is missing. -->
             <selvedge.dist>${maven.multiModuleProjectDirectory}/target/dist</selvedge.dist>
-            <!-- What is awaited takes as much longer as other laboratories take of the machine. -->
+            <!-- Scales timeouts by the number of labs that share the host. -->
             <selvedge.lab.stretch>3</selvedge.lab.stretch>
           </systemPropertyVariables>
-          <!-- What starts several nodes waits a lot, as laboratories do; simulated worlds never do. -->
+          <!-- Multi-node tests mostly wait, like labs. Simulations are CPU-bound. -->
           <dependenciesToScan>
             <dependency>io.selvedge:cluster-core:test-jar</dependency>
             <dependency>io.selvedge:actors:test-jar</dependency>
             <dependency>io.selvedge:cloud:test-jar</dependency>
             <dependency>io.selvedge:simulator:test-jar</dependency>
           </dependenciesToScan>
-          <!-- With two forks, the simulator, which computes, starts beside labs, which mostly wait. -->
+          <!-- With two forks, the CPU-bound simulator runs in parallel with labs, which mostly wait. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
         <executions>
@@ -88,7 +88,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- What fills the machine by itself, and holds nodes to the clock. -->
+            <!-- Timing-sensitive tests that need the whole host. -->
             <id>alone</id>
             <goals><goal>integration-test</goal></goals>
             <configuration>
@@ -103,7 +103,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

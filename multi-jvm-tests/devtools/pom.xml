@@ -38,7 +38,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>kubernetes</artifactId>
-  <description>What is tested against a Kubernetes control plane</description>
+  <description>Tests against a real Kubernetes control plane</description>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId><scope>test</scope></dependency>
@@ -27,7 +27,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>lab</artifactId>
-  <description>The same fabric on one machine: nodes in network namespaces; the demo</description>
+  <description>The lab, which runs a fabric in network namespaces on one host, and the demo</description>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
@@ -29,7 +29,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>simulator</artifactId>
-  <description>Whole fabrics in one thread of virtual time, on the code that ships</description>
+  <description>A deterministic simulator that runs the production code in one thread with virtual time</description>
 
   <properties>
     <test.compilers>-XX:+TieredCompilation</test.compilers>
@@ -42,7 +42,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

@@ -16,7 +16,7 @@
   <description>The shipped command line: the commands of a node plus fabric management</description>
 
   <properties>
-    <!-- No other module is built meanwhile, and half of the tests wait. -->
+    <!-- Tests run in parallel: no other module builds at this point, and half of them wait. -->
     <test.forks>3</test.forks>
   </properties>
 
@@ -34,7 +34,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive><manifest>
-            <!-- The class path of the command line: this jar's dependencies, which lie in lib beside it. -->
+            <!-- The class path of the CLI: this jar's dependencies, in the adjacent lib directory. -->
             <addClasspath>true</addClasspath>
             <classpathPrefix>lib/</classpathPrefix>
             <mainClass>io.selvedge.cli.Selvedge</mainClass>
@@ -60,7 +60,7 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- Not lib, where the manifest would have tests find everything twice. -->
+              <!-- Not in lib, because the manifest would put every class on the test class path twice. -->
               <outputDirectory>${project.build.directory}/staged</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
@@ -98,7 +98,7 @@
                   <arg value="${project.basedir}/src/build/OwnJars.java"/>
                   <arg pathref="own"/>
                 </exec>
-                <!-- Class archives, which let the command line start in half the time, refuse Java 5. -->
+                <!-- Class archives halve the CLI's startup time, but cannot contain Java 5 classes. -->
                 <exec executable="${java.home}/bin/java" failonerror="true">
                   <arg value="-Duser.timezone=UTC"/>
                   <arg value="${project.basedir}/src/build/FramedJar.java"/>
@@ -114,7 +114,7 @@
 
   <profiles>
     <profile>
-      <!-- ./selvedge fuzz [SECONDS [DOOR]] -->
+      <!-- ./selvedge fuzz [SECONDS [TARGET]] -->
       <id>fuzz</id>
       <properties><fuzz.seconds>60</fuzz.seconds><fuzz.target>.*</fuzz.target></properties>
       <build>
@@ -145,7 +145,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

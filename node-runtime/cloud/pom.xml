@@ -13,10 +13,10 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>cloud</artifactId>
-  <description>What only cloud nodes run: the authority, its manifests and its API</description>
+  <description>Components that only cloud nodes run: the authority, intent sources and the API</description>
 
   <properties>
-    <!-- No other module is built meanwhile, and half of the tests wait. -->
+    <!-- Tests run in parallel: no other module builds at this point, and half of them wait. -->
     <test.forks>3</test.forks>
   </properties>
 
@@ -50,7 +50,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive><manifest>
-            <!-- The class path of a cloud node: this jar's dependencies, which lie in lib beside it. -->
+            <!-- The class path of a cloud node: this jar's dependencies, in the adjacent lib directory. -->
             <addClasspath>true</addClasspath>
             <classpathPrefix>lib/</classpathPrefix>
             <mainClass>io.selvedge.cli.node.NodeMain</mainClass>
@@ -68,7 +68,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

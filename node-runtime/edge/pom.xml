@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>edge</artifactId>
-  <description>What every node runs: fabric actors, reconciler</description>
+  <description>The node agent that every node runs: replication, reconciliation and diagnostics</description>
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId></dependency>
@@ -42,7 +42,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive><manifest>
-            <!-- The class path of an edge: this jar's dependencies, which lie in lib beside it. -->
+            <!-- The class path of an edge: this jar's dependencies, in the adjacent lib directory. -->
             <addClasspath>true</addClasspath>
             <classpathPrefix>lib/</classpathPrefix>
             <mainClass>io.selvedge.cli.node.NodeMain</mainClass>
@@ -60,7 +60,7 @@
 
   <profiles>
     <profile>
-      <!-- What tests share with other modules' tests; a build without tests has none of it. -->
+      <!-- Test code shared between modules. A build without tests omits it. -->
       <id>shared-tests</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>

@@ -13,7 +13,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>jvici</artifactId>
-  <description>A client of strongSwan's VICI protocol; knows nothing of Selvedge</description>
+  <description>A standalone client for strongSwan's VICI protocol</description>
 
   <dependencies>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# A kubelet may annotate its own Node, and edges stand where strangers come: these annotations are people's.
+# A kubelet can annotate its own Node, and edges may be physically accessible to attackers. This
+# policy prevents kubelets from changing the fabedge.io annotations.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: selvedge-kubelets }
@@ -18,7 +19,7 @@ spec:
   - expression: >-
       variables.now.all(k, !k.contains('fabedge.io/') || (k in variables.before && variables.before[k] == variables.now[k]))
       && variables.before.all(k, !k.contains('fabedge.io/') || k in variables.now)
-    message: no kubelet changes the annotations of fabedge.io; set them with kubectl
+    message: kubelets must not change fabedge.io annotations; set them with kubectl
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# Refuses at 'kubectl apply' two objects that would give out the same addresses. Each is held against all
-# of one kind, so a policy stands here for each kind to hold against. What the API server cannot see (two
-# nodes, objects made in the same moment) is refused later, in their conditions.
+# Rejects an object at admission if its address ranges overlap those of another object. A policy
+# compares against all objects of one kind, so there is one policy per kind. Conflicts that the API
+# server cannot detect (between two Nodes, or objects created at the same time) are reported later
+# in the objects' conditions.
 apiVersion: v1
 kind: List
 items:
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
-  metadata: { name: selvedge-beside-fabric }
+  metadata: { name: selvedge-overlap-fabric }
   spec:
-    # Nothing rests on it, and it must never keep a cluster from changing.
+    # The policy is only a convenience, so its failure must never block changes to the cluster.
     failurePolicy: Ignore
     paramKind: { apiVersion: selvedge.io/v1alpha1, kind: Fabric }
     matchConstraints:
@@ -28,7 +29,8 @@ items:
     - &kinds
       name: kinds
       expression: variables.objects.map(it, it.?kind.orValue('ServiceCIDR'))
-    # FabEdge lists the own cluster too. Pools lie in a Fabric's clusterCIDRs, as ServiceCIDRs do in its serviceCIDRs.
+    # FabEdge also creates a Cluster for the local cluster. IPPools may overlap a Fabric's
+    # clusterCIDRs, and ServiceCIDRs may overlap its serviceCIDRs.
     - &ranges
       name: ranges
       expression: >-
@@ -41,7 +43,7 @@ items:
           it.?spec.?disabled.orValue(false) ? [] :
           it.?spec.?cidrs.orValue([it.?spec.?cidr.orValue('')])
         ).map(each, string(each)).filter(each, isCIDR(each)))
-    # What overlapped before keeps nobody from changing the rest.
+    # An overlap that already existed does not block other changes to the object.
     - &overlaps
       name: overlaps
       expression: >-
@@ -50,15 +52,15 @@ items:
           .map(other, own + ' overlaps ' + other)).filter(found, size(found) > 0)
     validations:
     - expression: request.kind.kind != 'Fabric' || oldObject != null || object.metadata.name == params.metadata.name
-      messageExpression: "'a cluster has one Fabric, and that is ' + params.metadata.name + '; change that one'"
+      messageExpression: "'a cluster can have only one Fabric; edit the existing Fabric ' + params.metadata.name"
     - &apart
       expression: size(variables.overlaps) == 0
       messageExpression: >-
         variables.overlaps[0][0] + ' of ' + variables.kinds[1] + ' ' + params.metadata.name
-        + '; give them ranges of their own'
+        + '; use ranges that do not overlap'
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
-  metadata: { name: selvedge-beside-clusters }
+  metadata: { name: selvedge-overlap-clusters }
   spec:
     failurePolicy: Ignore
     paramKind: { apiVersion: fabedge.io/v1alpha1, kind: Cluster }
@@ -67,7 +69,7 @@ items:
     validations: [*apart]
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
-  metadata: { name: selvedge-beside-services }
+  metadata: { name: selvedge-overlap-services }
   spec:
     failurePolicy: Ignore
     paramKind: { apiVersion: networking.k8s.io/v1, kind: ServiceCIDR }
@@ -76,14 +78,15 @@ items:
     validations: [*apart]
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
-  metadata: { name: selvedge-beside-pools }
+  metadata: { name: selvedge-overlap-pools }
   spec:
-    failurePolicy: Ignore # also where there is no Calico
+    failurePolicy: Ignore # also covers clusters without Calico
     paramKind: { apiVersion: crd.projectcalico.org/v1, kind: IPPool }
     matchConstraints: { resourceRules: [*fabrics] }
     variables: [*objects, *kinds, *ranges, *overlaps]
     validations: [*apart]
-# Not spec.podCIDRs: Kubernetes writes these, and a Node that is refused them could not run.
+# Does not check spec.podCIDRs, because Kubernetes sets that field and a Node cannot run without
+# it.
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
   metadata: { name: selvedge-subnets }
@@ -105,27 +108,27 @@ items:
     validations:
     - expression: size(variables.outside) == 0
       messageExpression: >-
-        'fabedge.io/subnets: ' + variables.outside[0] + ' is no prefix inside the clusterCIDRs of Fabric '
-        + params.metadata.name + '; choose one inside them, or add to these'
+        'fabedge.io/subnets: ' + variables.outside[0] + ' is not a CIDR within the clusterCIDRs of Fabric '
+        + params.metadata.name + '; choose a range within a cluster CIDR, or extend spec.clusterCIDRs'
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
-  metadata: { name: selvedge-beside-fabric }
+  metadata: { name: selvedge-overlap-fabric }
   spec:
-    policyName: selvedge-beside-fabric
+    policyName: selvedge-overlap-fabric
     validationActions: [Deny]
     paramRef: &all { selector: {}, parameterNotFoundAction: Allow }
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
-  metadata: { name: selvedge-beside-clusters }
+  metadata: { name: selvedge-overlap-clusters }
   spec:
-    policyName: selvedge-beside-clusters
+    policyName: selvedge-overlap-clusters
     validationActions: [Deny]
     paramRef: *all
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
-  metadata: { name: selvedge-beside-services }
+  metadata: { name: selvedge-overlap-services }
   spec:
-    policyName: selvedge-beside-services
+    policyName: selvedge-overlap-services
     validationActions: [Deny]
     paramRef: *all
 - apiVersion: admissionregistration.k8s.io/v1
@@ -137,8 +140,8 @@ items:
     paramRef: *all
 - apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicyBinding
-  metadata: { name: selvedge-beside-pools }
+  metadata: { name: selvedge-overlap-pools }
   spec:
-    policyName: selvedge-beside-pools
+    policyName: selvedge-overlap-pools
     validationActions: [Deny]
     paramRef: *all

@@ -26,15 +26,15 @@ spec:
     - name: CIDRs
       type: string
       jsonPath: .spec.cidrs
-      description: Where the cluster's pods and services are
+      description: The pod and Service CIDRs of the cluster
     - name: Accepted
       type: string
       jsonPath: .status.conditions[?(@.type=="Accepted")].status
-      description: Whether its addresses are nobody else's
+      description: Whether the CIDRs are free of conflicts
     - name: Ready
       type: string
       jsonPath: .status.ready
-      description: Whether packets pass between its connectors and ours
+      description: Whether the tunnels to the cluster's connectors are healthy
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -44,7 +44,7 @@ spec:
         description: Another Kubernetes cluster, whose connectors may be members of Communities.
         x-kubernetes-validations:
         - rule: "!self.metadata.name.contains('.') && size(self.metadata.name) <= 63"
-          message: a cluster's name has no dots and at most 63 characters, so that CLUSTER.NODE has one reading
+          message: the name of a Cluster must have no dots and at most 63 characters, so that CLUSTER.NODE is unambiguous
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -55,22 +55,22 @@ spec:
               token:
                 type: string
                 maxLength: 16384
-                description: What the cluster proves itself with when it joins; written for you where it is empty.
+                description: The token with which the cluster authenticates when it joins. Generated if empty.
               cidrs:
                 type: array
                 maxItems: 1000
-                description: Where its pods and services are.
+                description: The pod and Service CIDRs of the cluster.
                 items:
                   type: string
                   maxLength: 43
                   x-kubernetes-validations:
                   - rule: isCIDR(self)
-                    message: write it as 10.244.0.0/16
+                    message: must be a CIDR, such as 10.244.0.0/16
                     reason: FieldValueInvalid
               endpoints:
                 type: array
                 maxItems: 5000
-                description: Its connectors, and what edges it shows to others.
+                description: The connectors of the cluster, and the edges that it exposes to other clusters.
                 items:
                   type: object
                   properties:
@@ -87,11 +87,11 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the spec that all below is about.
+                description: The generation of the spec that this status describes.
               ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Ready, for field selectors.
+                description: The status of the Ready condition, for use in field selectors.
               conditions:
                 type: array
                 maxItems: 16

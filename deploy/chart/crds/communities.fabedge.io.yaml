@@ -26,26 +26,26 @@ spec:
     - name: Members
       type: string
       jsonPath: .spec.members
-      description: Who may talk to each other
+      description: The nodes whose pods can communicate with each other
     - name: Ready
       type: string
       jsonPath: .status.ready
-      description: Whether packets pass between all members
+      description: Whether the tunnels between all members are healthy
     - name: Healthy
       type: integer
       jsonPath: .status.tunnels.healthy
-      description: Tunnels that packets pass through now
+      description: The number of healthy tunnels between members
     - name: Planned
       type: integer
       jsonPath: .status.tunnels.planned
-      description: Tunnels that members have to each other when all is well
+      description: The desired number of tunnels between members
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
         type: object
-        description: Nodes whose pods may talk to each other.
+        description: A group of nodes whose pods can communicate with each other.
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -57,7 +57,7 @@ spec:
                 type: array
                 maxItems: 5000
                 description: >-
-                  Each as CLUSTER.NODE, or as CLUSTER.connector for all connectors of a cluster.
+                  The members, each as CLUSTER.NODE, or as CLUSTER.connector for all connectors of a cluster.
                 items:
                   type: string
                   maxLength: 317
@@ -71,11 +71,11 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the spec that all below is about.
+                description: The generation of the spec that this status describes.
               ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Ready, for field selectors.
+                description: The status of the Ready condition, for use in field selectors.
               tunnels:
                 type: object
                 properties:

@@ -27,15 +27,15 @@ spec:
     - name: Clusters
       type: string
       jsonPath: .spec.clusterCIDRs
-      description: Where pods are
+      description: The pod CIDRs
     - name: Services
       type: string
       jsonPath: .spec.serviceCIDRs
-      description: Where services are
+      description: The Service CIDRs
     - name: Ready
       type: string
       jsonPath: .status.ready
-      description: Whether packets pass wherever they should
+      description: Whether all tunnels are healthy
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -43,10 +43,10 @@ spec:
       openAPIV3Schema:
         type: object
         required: [spec]
-        description: The prefixes and connectors of this cluster's fabric. There is one, named as the cluster is.
+        description: The address ranges and connectors of this cluster's fabric. A cluster has one Fabric, which has the name of the cluster.
         x-kubernetes-validations:
         - rule: "!self.metadata.name.contains('.') && size(self.metadata.name) <= 63"
-          message: a fabric is named as its cluster, without dots and in at most 63 characters, so that CLUSTER.NODE has one reading
+          message: the name of a Fabric must have no dots and at most 63 characters, so that CLUSTER.NODE is unambiguous
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -58,53 +58,53 @@ spec:
             - rule: >-
                 self.clusterCIDRs.filter(c, isCIDR(c)).all(c, self.serviceCIDRs.filter(s, isCIDR(s)).all(s,
                 !cidr(c).containsCIDR(s) && !cidr(s).containsCIDR(c)))
-              message: clusterCIDRs and serviceCIDRs overlap; give them ranges of their own
+              message: clusterCIDRs and serviceCIDRs overlap; use ranges that do not overlap
             - rule: >-
                 !has(self.fabricCIDR) || !isCIDR(self.fabricCIDR) ||
                 (self.clusterCIDRs + self.serviceCIDRs).filter(c, isCIDR(c)).all(c,
                 !cidr(c).containsCIDR(self.fabricCIDR) && !cidr(self.fabricCIDR).containsCIDR(c))
-              message: fabricCIDR overlaps the addresses of pods or services; give it a range of its own
+              message: fabricCIDR overlaps a cluster CIDR or service CIDR; use ranges that do not overlap
               fieldPath: .fabricCIDR
             - rule: >-
                 !has(self.podPools) || self.podPools.all(p, !isCIDR(p.cidr) ||
                 self.clusterCIDRs.exists(c, isCIDR(c) && cidr(c).containsCIDR(p.cidr)))
-              message: a pool lies outside every one of clusterCIDRs; choose one inside them, or add to these
+              message: a pod pool is outside the cluster CIDRs of the Fabric; choose a range within a cluster CIDR, or extend spec.clusterCIDRs
               fieldPath: .podPools
             - rule: "!has(oldSelf.cloudCNI) || (has(self.cloudCNI) && self.cloudCNI == oldSelf.cloudCNI)"
-              message: cloudCNI stays as it is, for running pods have their addresses from it
+              message: cloudCNI cannot be changed once set, because running pods have addresses from that CNI
               fieldPath: .cloudCNI
             properties:
               clusterCIDRs:
                 type: array
                 minItems: 1
                 maxItems: 32
-                description: Where pods are, of all nodes.
+                description: The CIDRs that contain the pod addresses of all nodes.
                 items: &cidr
                   type: string
                   maxLength: 43
                   x-kubernetes-validations:
                   - rule: isCIDR(self) && cidr(self) == cidr(self).masked()
-                    message: write it as 10.244.0.0/16, with nothing after the prefix
+                    message: must be a CIDR with no host bits set, such as 10.244.0.0/16
                     reason: FieldValueInvalid
               serviceCIDRs:
                 type: array
                 maxItems: 32
-                description: Where services are.
+                description: The Service CIDRs of the cluster.
                 items: *cidr
               fabricCIDR:
                 type: string
                 maxLength: 43
-                description: Where the nodes' own addresses in the fabric lie; chosen for you where it is not set.
+                description: The CIDR for the fabric addresses of nodes. Selected automatically if not set.
                 x-kubernetes-validations:
                 - rule: >-
                     isCIDR(self) && cidr(self) == cidr(self).masked()
                     && cidr(self).prefixLength() <= (cidr(self).ip().family() == 4 ? 24 : 120)
-                  message: write a range of at least 256 addresses that nothing else uses, as 100.71.0.0/16 or fd71:5e1::/64
+                  message: use an otherwise unused CIDR with at least 256 addresses, such as 100.71.0.0/16 or fd71:5e1::/64
                   reason: FieldValueInvalid
               podPools:
                 type: array
                 maxItems: 16
-                description: From which edges have their pod CIDRs that no Node names one for.
+                description: The pools for the pod CIDRs of edges whose Node specifies none.
                 items:
                   type: object
                   required: [cidr, maskSize]
@@ -112,7 +112,7 @@ spec:
                   - rule: >-
                       !isCIDR(self.cidr) || (self.maskSize > cidr(self.cidr).prefixLength()
                       && self.maskSize <= (cidr(self.cidr).ip().family() == 4 ? 32 : 128))
-                    message: it is the prefix length of what one node gets, and so longer than that of the pool
+                    message: set it to the prefix length of each node's pod CIDR, which must be longer than that of the pool
                     fieldPath: .maskSize
                   properties:
                     cidr: *cidr
@@ -122,44 +122,44 @@ spec:
                 format: int32
                 minimum: 1
                 maximum: 65535
-                description: The UDP port of the connectors' public addresses that leads to their port 4500; without it, 500 and 4500.
+                description: The public UDP port that is forwarded to port 4500 of each connector. If not set, ports 500 and 4500 are used.
               connectorTCPPort:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 65535
-                description: Where connectors take tunnels in TCP from nodes whose UDP does not pass, as 443; without it, nowhere.
+                description: The TCP port, such as 443, on which connectors accept tunnels from nodes whose UDP traffic is blocked. If not set, tunnels over TCP are disabled.
               connectorWorkers:
                 type: boolean
-                description: Whether each connector shares its tunnels out among eight more IKE daemons, at UDP 4511 to 4518; for more than some hundred edges.
+                description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.
               cloudCNI:
                 type: string
                 enum: [flannel, calico]
-                description: Who attaches the pods of the cloud's nodes; Selvedge where it is not set.
+                description: The CNI on cloud nodes. If not set, Selvedge is the CNI.
               nodeCIDRs:
                 type: object
                 required: [cloud]
-                description: Nodes with an InternalIP in these are reached by it, from the pods of the other side.
+                description: The host networks. Edge pods can reach cloud nodes, and cloud pods can reach edges, at an InternalIP in these CIDRs.
                 properties:
                   cloud: { type: array, minItems: 1, maxItems: 32, items: *cidr }
                   edges: { type: array, maxItems: 32, items: *cidr }
               workloads:
                 type: object
                 required: [image]
-                description: Has the operator run Selvedge as a pod on each node. Without it, pods stay as they are.
+                description: If set, the operator runs Selvedge as a pod on each node. If not set, the operator leaves existing pods unchanged.
                 properties:
                   image: { type: string, maxLength: 512, pattern: '^\S+$' }
                   strongswanImage:
                     type: string
                     maxLength: 512
                     pattern: '^\S+$'
-                    description: Without it, the image of that name beside selvedge-edge.
+                    description: The strongSwan image. Defaults to selvedge-strongswan in the same registry as the selvedge-edge image.
                   imagePullSecrets: { type: array, maxItems: 8, items: { type: string, maxLength: 253 } }
                   arguments:
                     type: object
                     maxProperties: 40
                     additionalProperties: { type: string, maxLength: 64 }
-                    description: Of all edges, as the annotations argument.fabedge.io/NAME are of one.
+                    description: Agent arguments for all edges. The Node annotation argument.fabedge.io/NAME sets an argument for one edge.
                   resources:
                     type: object
                     properties:
@@ -173,14 +173,14 @@ spec:
                     type: string
                     enum: [DaemonSet, Pods]
                     default: DaemonSet
-                    description: Pods are bare, join by invitations, and then need nothing of any API.
+                    description: The way edge agents are deployed. Pods creates standalone pods, which join by invitation and then need no Kubernetes API access.
               connectors:
                 type: array
                 minItems: 1
                 maxItems: 64
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [node]
-                description: Cloud nodes that end edges' tunnels and relay, and by what edges reach them.
+                description: The cloud nodes that terminate the edges' tunnels and relay traffic, with their public addresses.
                 items:
                   type: object
                   required: [node, publicAddresses]
@@ -196,7 +196,7 @@ spec:
                         maxLength: 253
                         x-kubernetes-validations:
                         - rule: isIP(self) || !self.contains(':') || self.matches('^([^:]+|[[].+]):[0-9]{1,5}$')
-                          message: write an address or a host name and perhaps a port, as 203.0.113.2:4501 or [2001:db8::2]:4501
+                          message: must be an IP address or host name with an optional port, such as 203.0.113.2:4501 or [2001:db8::2]:4501
                           reason: FieldValueInvalid
           status:
             type: object
@@ -204,11 +204,11 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the spec that all below is about.
+                description: The generation of the spec that this status describes.
               ready:
                 type: string
                 enum: ["True", "False", "Unknown"]
-                description: The status of the condition Ready, for field selectors.
+                description: The status of the Ready condition, for use in field selectors.
               conditions:
                 type: array
                 maxItems: 16

@@ -29,14 +29,14 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether its name is answered
+      description: Whether the DNS name of the service resolves
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
     schema:
       openAPIV3Schema:
         type: object
-        description: A service of one or several clusters, under one name in all of them.
+        description: A service that is provided by one or more clusters and has the same DNS name in all of them.
         properties:
           apiVersion: { type: string }
           kind: { type: string }
@@ -47,7 +47,7 @@ spec:
               type:
                 type: string
                 enum: [ClusterIP, Headless]
-                description: Whether endpoints are services, or pods of headless ones.
+                description: ClusterIP if the endpoints are Services, or Headless if they are the pods of headless Services.
               ports:
                 type: array
                 maxItems: 1000
@@ -74,7 +74,7 @@ spec:
                         maxLength: 45
                         x-kubernetes-validations:
                         - rule: isIP(self)
-                          message: write it as 10.96.0.10 or 2001:db8::10
+                          message: must be an IP address, such as 10.96.0.10 or 2001:db8::10
                           reason: FieldValueInvalid
                     hostname: { type: string }
                     cluster: { type: string }
@@ -97,7 +97,7 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the spec that all below is about.
+                description: The generation of the spec that this status describes.
               conditions:
                 type: array
                 maxItems: 16

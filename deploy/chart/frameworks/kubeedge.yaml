@@ -1,4 +1,5 @@
-# See docs/how-to/frameworks/kubeedge.md. Its edges have neither a kube-proxy nor a CoreDNS, and their API is a cache.
+# KubeEdge edges have no kube-proxy or CoreDNS, and their Kubernetes API is only a cache.
+# See docs/how-to/frameworks/kubeedge.md.
 agent:
   placement: Pods
   args: { ENABLE_DNS: "true", ENABLE_PROXY: "true" }

@@ -1,4 +1,5 @@
-# See docs/how-to/frameworks/openyurt.md. Its own kube-proxy and CoreDNS know NodePools, and stay.
+# OpenYurt's kube-proxy and CoreDNS remain in use, because they support NodePools.
+# See docs/how-to/frameworks/openyurt.md.
 agent:
   placement: Pods
   args: { ENABLE_DNS: "false", ENABLE_PROXY: "false" }

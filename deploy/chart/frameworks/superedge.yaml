@@ -1,4 +1,5 @@
-# See docs/how-to/frameworks/superedge.md. Its own kube-proxy and edge-coredns know ServiceGrids, and stay.
+# SuperEdge's kube-proxy and edge-coredns remain in use, because they support ServiceGrids.
+# See docs/how-to/frameworks/superedge.md.
 agent:
   placement: Pods
   args: { ENABLE_DNS: "false", ENABLE_PROXY: "false" }

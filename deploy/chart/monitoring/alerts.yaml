@@ -1,4 +1,5 @@
-# Prometheus rules for docs/reference/metrics.md; docs/how-to/operate.md says what to do of each.
+# Prometheus alerting rules for the metrics in docs/reference/metrics.md.
+# See docs/how-to/operate.md for how to respond to each alert.
 groups:
 - name: selvedge
   rules:
@@ -7,54 +8,54 @@ groups:
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "{{ $labels.instance }} does not answer"
-      description: Its tunnels stand, and nothing keeps them. See 'kubectl selvedge images', or 'systemctl status selvedge'.
+      summary: "The Selvedge agent on {{ $labels.instance }} is not responding"
+      description: Existing tunnels remain established, but are no longer updated or repaired. Check 'kubectl selvedge images' or 'systemctl status selvedge'.
   - alert: SelvedgeTunnelDown
     expr: selvedge_tunnel_up == 0
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "pods of {{ $labels.instance }} do not reach those of {{ $labels.peer }}"
-      description: "'selvedge why-not' names the first broken link, and the fix."
+      summary: "Pods on {{ $labels.instance }} cannot reach pods on {{ $labels.peer }}"
+      description: Run 'selvedge why-not' for the two nodes to see the first failing step and how to fix it.
   - alert: SelvedgeNodeIsolated
     expr: selvedge_health{health="down"} == 1
     for: 5m
     labels: { severity: critical }
     annotations:
-      summary: "no tunnel of {{ $labels.instance }} carries"
-      description: See to its uplink and to UDP 500 and 4500; 'selvedge doctor' on it tells more.
+      summary: "All tunnels of {{ $labels.instance }} are down"
+      description: Check the node's uplink and that UDP ports 500 and 4500 are open. Run 'selvedge doctor' on the node for details.
   - alert: SelvedgeCloudUnreachable
     expr: selvedge_cloud_reachable == 0
     for: 30m
     labels: { severity: warning }
     annotations:
-      summary: "{{ $labels.instance }} hears nothing of the cloud"
-      description: It goes on by what it has, and learns of changes and revocations only from its peers.
+      summary: "{{ $labels.instance }} cannot reach any cloud node"
+      description: The node continues with its last known state, and receives changes and revocations only from its peers.
   - alert: SelvedgeFault
     expr: selvedge_fault == 1
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "{{ $labels.part }} of {{ $labels.instance }} has a fault"
-      description: "'selvedge doctor' says which, and what to do."
+      summary: "Component {{ $labels.part }} on {{ $labels.instance }} has a fault"
+      description: Run 'selvedge doctor' to see the fault and how to fix it.
   - alert: SelvedgeClearTextStopped
     expr: rate(selvedge_filter_dropped_packets_total{reason="clear"}[2m]) > 0
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "packets of the fabric try to leave {{ $labels.instance }} outside of a tunnel"
-      description: They are dropped. Another's route or rule leads them there; see 'ip rule' on that host.
+      summary: "{{ $labels.instance }} is dropping fabric packets that would leave unencrypted"
+      description: A route or rule from another program sends the packets outside the tunnels. Check 'ip rule' on the host.
   - alert: SelvedgeSpoofing
     expr: rate(selvedge_filter_dropped_packets_total{reason="spoof"}[2m]) > 0
     for: 5m
     labels: { severity: warning }
     annotations:
-      summary: "packets at {{ $labels.instance }} claim addresses that are not their senders'"
-      description: They are dropped. Look for a pod that may set its own addresses, or for a stranger on that LAN.
+      summary: "{{ $labels.instance }} is dropping packets with spoofed source addresses"
+      description: Look for a pod that can set its own addresses, or for an unknown host on the LAN.
   - alert: SelvedgeFlood
     expr: rate(selvedge_filter_dropped_packets_total{reason="flood"}[2m]) > 0
     for: 5m
     labels: { severity: critical }
     annotations:
-      summary: "a node floods {{ $labels.instance }}"
-      description: "'nft list set inet selvedge flooders4' there tells which; 'selvedge revoke' ends it."
+      summary: "A node is flooding {{ $labels.instance }}"
+      description: Run 'nft list set inet selvedge flooders4' on the flooded host to identify the sender. Use 'selvedge revoke' to disconnect it.

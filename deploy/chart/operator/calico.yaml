@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# Calico masquerades what goes to no IPPool: the operator keeps disabled ones for edges and other clusters.
+# Calico masquerades traffic to addresses outside its IPPools, so the operator maintains disabled
+# IPPools for edges and other clusters.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: selvedge-operator-calico }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# Connectors, and other nodes that hold the authority, as pods: each runs what /etc/selvedge/node.conf of its
-# host says. The chart fills it in, and the operator makes all other pods of it.
+# Runs connectors and other authority nodes as pods, each configured by /etc/selvedge/node.conf on
+# its host. The chart completes this template, and the operator derives all other pods from it.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -10,7 +10,7 @@ metadata:
   namespace: selvedge
   labels: { app.kubernetes.io/name: selvedge }
 spec:
-  updateStrategy: { type: OnDelete } # the operator knows when a node can spare its pod
+  updateStrategy: { type: OnDelete } # the operator decides when a pod can be replaced safely
   selector:
     matchLabels: { app.kubernetes.io/name: selvedge, app.kubernetes.io/component: cloud, selvedge.io/placement: DaemonSet }
   template:
@@ -21,7 +21,7 @@ spec:
       automountServiceAccountToken: true
       priorityClassName: system-node-critical
       hostNetwork: true
-      hostPID: true # the IKE daemons outlive the pod, and the next one adopts them
+      hostPID: true # the IKE daemons outlive the pod, and the next pod adopts them
       enableServiceLinks: false
       tolerations: [{ operator: Exists }]
       affinity:
@@ -34,7 +34,7 @@ spec:
       - name: strongswan
         image: selvedge-strongswan
         imagePullPolicy: IfNotPresent
-        securityContext: # root, to whom the host's folder of plugins belongs
+        securityContext: # root, which owns the host's CNI plugin directory
           { runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
@@ -43,15 +43,15 @@ spec:
       containers:
       - name: node
         image: selvedge-cloud
-        imagePullPolicy: IfNotPresent # whatever its tag, a node that is cut off starts
-        securityContext: # for the mount of namespaces; its entrypoint keeps five capabilities
+        imagePullPolicy: IfNotPresent # lets a disconnected node start, regardless of the tag
+        securityContext: # needed to mount namespaces; the entrypoint drops all but five capabilities
           { privileged: true, runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true }
         resources: { requests: { cpu: 50m, memory: 128Mi } }
         terminationMessagePolicy: FallbackToLogsOnError
         env:
         - { name: SELVEDGE_NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
         - { name: SELVEDGE_COMPONENT, valueFrom: { fieldRef: { fieldPath: "metadata.labels['app.kubernetes.io/component']" } } }
-        ports: # by which scheduler and kubelet refuse a second one on a node
+        ports: # the host port prevents a second Selvedge pod on the same node
         - { name: ike, containerPort: 4500, hostPort: 4500, protocol: UDP }
         readinessProbe:
           httpGet: { host: 127.0.0.1, port: 7950, path: /readyz }

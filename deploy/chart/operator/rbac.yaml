@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# Who may start privileged pods is root on every node: so this is not among the rights that all need.
+# Permission to create privileged pods amounts to root on every node, so this Role is separate from
+# the permissions that every installation needs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: selvedge-operator, namespace: selvedge }

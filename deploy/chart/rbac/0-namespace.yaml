@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# For those who apply this folder by hand; Helm makes it by --create-namespace.
+# Needed only when applying this directory manually. Helm creates it with --create-namespace.
 apiVersion: v1
 kind: Namespace
 metadata:

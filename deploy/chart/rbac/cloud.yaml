@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# What the cloud node that reads the intent may do in Kubernetes: nothing that it does not do.
+# The minimal Kubernetes permissions of the cloud node that reads the intent.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -29,10 +29,10 @@ rules:
 - apiGroups: [selvedge.io]
   resources: [fabrics]
   verbs: [list, watch]
-- apiGroups: [crd.projectcalico.org] # where Calico is, it says where pods are
+- apiGroups: [crd.projectcalico.org] # with Calico, these objects contain the pod address ranges
   resources: [ippools, ipamblocks]
   verbs: [list, watch]
-# How they fare is said in their status.
+# Health is reported in the status of these objects.
 - apiGroups: [""]
   resources: [nodes/status]
   verbs: [patch]
@@ -56,7 +56,7 @@ subjects:
   name: cloud
   namespace: selvedge
 ---
-# Events of what belongs to no namespace are in this one.
+# Events about cluster-scoped objects are stored in the default namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# A cloud node that looks for its cluster asks which others run.
+# Lets a cloud node list the pods of other cloud nodes to find the Akka cluster.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

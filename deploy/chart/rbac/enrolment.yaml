@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 
-# Edges join by tokens of this account, which may do nothing in Kubernetes.
+# Edges join with tokens of this service account, which has no permissions in Kubernetes.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

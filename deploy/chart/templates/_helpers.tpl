@@ -1,4 +1,4 @@
-{{/* Of a list: the root, the image's name, and the values that may name another. */}}
+{{/* Returns an image reference. Takes a list of the root context, the image name and the override values. */}}
 {{- define "selvedge.image" -}}
 {{- $root := index . 0 }}{{ $own := index . 2 }}
 {{- printf "%s:%s" ($own.repository | default (printf "%s/%s" $root.Values.image.registry (index . 1))) (toString ($own.tag | default $root.Values.image.tag | default $root.Chart.AppVersion)) }}
@@ -8,7 +8,7 @@
 {{- define "selvedge.cloudImage" }}{{ include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image) }}{{ end }}
 {{- define "selvedge.strongswanImage" }}{{ include "selvedge.image" (list . "selvedge-strongswan" .Values.strongswan.image) }}{{ end }}
 
-{{/* The DaemonSet that all pods are made of, as YAML. */}}
+{{/* Returns the DaemonSet from which all pods are derived, as YAML. */}}
 {{- define "selvedge.daemonSet" -}}
 {{- $set := .Files.Get "operator/cloud.yaml" | fromYaml }}
 {{- $pod := $set.spec.template.spec }}
@@ -18,7 +18,7 @@
 {{- toYaml $set }}
 {{- end }}
 
-{{/* FabEdge's values that are set and have no effect here, a line each. */}}
+{{/* Lists the FabEdge values that are set but ignored, one per line. */}}
 {{- define "selvedge.ignored" -}}
 {{- range $part, $names := dict
   "cluster" "region zone connectorNodeAddresses connectorAsMediator publicAddresses operatorAPIServer serviceHubAPIServer initToken"

@@ -5,7 +5,7 @@
 {{- $_ = set $node "image" (include "selvedge.cloudImage" .) }}
 {{- $_ = set $node "resources" .Values.connector.resources }}
 
-{{- /* By its name: beside FabEdge, whose connector has the same label, two would want the same ports. */}}
+{{- /* Selects the Node by name: a FabEdge connector has the same label and uses the same ports. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
 {{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list .Values.cluster.connectorNode))) }}
 {{- $_ = set $roles "nodeSelectorTerms" (prepend (rest $roles.nodeSelectorTerms) $named) }}
@@ -19,12 +19,12 @@
 {{- end }}
 {{- $_ = set $node "env" $env }}
 
-{{- /* The operator replaces a pod of another hash, once the Fabric names the agents of this release. */}}
+{{- /* The operator replaces pods with a different hash once the Fabric specifies this release's agent image. */}}
 {{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (toJson $pod | sha256sum | trunc 12)) }}
 {{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
 {{ toYaml $set }}
 ---
-# No drain or descheduler takes the one connector away.
+# Prevents a drain or the descheduler from evicting the only connector.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: cloud, namespace: selvedge }

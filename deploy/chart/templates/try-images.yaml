@@ -1,4 +1,5 @@
-# No other node runs the connector's image, and a connector that does not start is not there to be rolled back.
+# Tests the images before an upgrade. No other node runs the connector's image, and a connector
+# that fails to start cannot roll itself back.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,7 +1,7 @@
 {{- /*
-After 'helm uninstall' a pod on each node, whatever its labels are by then, takes Selvedge from its host, and is Ready then.
-It outlives the release, so a node that is cut off does so when its kubelet is back.
-Its port keeps it from a node whose agent is still there.
+After 'helm uninstall', a pod on every node removes Selvedge from the host and then becomes Ready.
+The DaemonSet outlives the release, so a disconnected node is cleaned up when its kubelet reconnects.
+The host port prevents the pod from starting on a node where the agent still runs.
 */}}
 {{- $set := include "selvedge.daemonSet" . | fromYaml }}
 {{- $pod := $set.spec.template.spec }}
@@ -33,14 +33,16 @@ spec:
     metadata: { labels: {{ toJson $labels }} }
     spec: {{- toYaml $pod | nindent 6 }}
 ---
-# While this is there those pods do nothing, whoever has made them.
+# The uninstall pods do nothing while this ConfigMap exists.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: installed, namespace: selvedge }
 data: { release: {{ quote .Release.Name }} }
 {{- end }}
 ---
-# One that a former release left would undo this one: Helm deletes it for this namesake, which runs nowhere and goes too.
+# An uninstall DaemonSet left by an earlier release would remove this installation. This hook has
+# the same name, so Helm deletes the old DaemonSet. The hook runs on no node and is then deleted
+# too.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:

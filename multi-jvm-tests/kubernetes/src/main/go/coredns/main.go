@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 
-// CoreDNS with the plugins that an edge's Corefile has, and none of those for clouds.
+// A CoreDNS build with only the plugins that an edge's Corefile uses.
 package main
 
 import (

@@ -310,7 +310,7 @@ public final class AkkaClusterManager implements AutoCloseable {
             return;
         }
         try {
-            component.moveIn(current.system());
+            component.startOn(current.system());
         } catch (RuntimeException failed) {
             LOG.warn("failed to start the cluster component; restarting the actor system", failed);
             terminate();

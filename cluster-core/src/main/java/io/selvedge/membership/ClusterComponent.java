@@ -41,7 +41,7 @@ public interface ClusterComponent {
      * Starts the component's actors, which stop with the actor system. If this method throws, the
      * actor system is terminated.
      */
-    default void moveIn(ActorSystem<?> system) {}
+    default void startOn(ActorSystem<?> system) {}
 
     /**
      * Returns whether this node may form a new Akka cluster if it is the first seed node and no
@@ -62,9 +62,9 @@ public interface ClusterComponent {
             }
 
             @Override
-            public void moveIn(ActorSystem<?> system) {
-                first.moveIn(system);
-                other.moveIn(system);
+            public void startOn(ActorSystem<?> system) {
+                first.startOn(system);
+                other.startOn(system);
             }
 
             @Override

@@ -6,7 +6,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan.Daemon;
 import java.util.Objects;
 
-/** An operation on an IKE daemon that {@link PathLogic} requests, together with its cause. */
+/** An operation on an IKE daemon that {@code PathLogic} requests, together with its cause. */
 public sealed interface PathAction {
     /** Returns the IKE daemon that must perform the action. */
     Daemon daemon();

@@ -15,7 +15,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The result of one {@link PathLogic} step. The caller applies the routes first and then performs
+ * The result of one {@code PathLogic} step. The caller applies the routes first and then performs
  * the actions.
  *
  * @param routes all path routes that should be installed, by key

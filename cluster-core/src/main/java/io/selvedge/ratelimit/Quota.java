@@ -3,11 +3,12 @@
 package io.selvedge.ratelimit;
 
 /**
- * What a node takes in of one writer.
+ * The limits on the records that a node accepts from one writer.
  *
- * @param recordsMax the slots held at once
- * @param bytesMax their sizes, summed
- * @param rate the records that are accepted; a record that replaces another record costs two tokens
+ * @param recordsMax the maximum number of records that are stored at the same time
+ * @param bytesMax the maximum total size of those records, in bytes
+ * @param rate the rate at which records are accepted; a record that replaces another record costs
+ *     two tokens
  */
 public record Quota(int recordsMax, long bytesMax, Rate rate) {
     /**

@@ -70,8 +70,8 @@ public final class DatagramListener {
             } catch (IOException failure) {
                 LOG.atDebug().log("failed to receive a datagram: {}", failure.getMessage());
                 LockSupport.parkNanos(RETRY_DELAY_NANOS);
-            } catch (RuntimeException | Error broken) {
-                LOG.atError().setCause(broken).log("failed to handle a datagram");
+            } catch (RuntimeException | Error unexpected) {
+                LOG.atError().setCause(unexpected).log("failed to handle a datagram");
             }
         }
     }

@@ -177,7 +177,7 @@ class AkkaClusterManagerIT {
         }
 
         @Override
-        public void moveIn(ActorSystem<?> system) {}
+        public void startOn(ActorSystem<?> system) {}
     }
 
     private AkkaClusterManager edge(IpAddress address, String site) throws Exception {

@@ -81,7 +81,7 @@ class RemoteQueryServiceIT {
         var capture =
                 new ClusterComponent() {
                     @Override
-                    public void moveIn(ActorSystem<?> system) {
+                    public void startOn(ActorSystem<?> system) {
                         edge.complete(system);
                     }
                 };

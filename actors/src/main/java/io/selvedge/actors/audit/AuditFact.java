@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
@@ -50,7 +51,7 @@ public sealed interface AuditFact {
     record Allotted(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
     /** The error message that explains why a node's allocation claim was rejected. */
-    record Problem(String says) implements AuditFact {}
+    record Problem(@JsonProperty("says") String message) implements AuditFact {}
 
     /**
      * The state of a tunnel as reported by one of its two nodes.

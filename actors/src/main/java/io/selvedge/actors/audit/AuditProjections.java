@@ -86,7 +86,7 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem<?> system) {
+    public void startOn(ActorSystem<?> system) {
         Cluster.get(system).registerOnMemberUp(() -> startLater(system));
     }
 

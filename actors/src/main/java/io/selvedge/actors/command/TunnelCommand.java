@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Subject;
@@ -20,10 +21,11 @@ public sealed interface TunnelCommand extends EntityCommand {
      *
      * @param peer the node at the other end of the tunnel
      */
-    record Hear(Subject peer, List<TunnelReport> said) implements TunnelCommand {
-        public Hear {
-            said = List.copyOf(said);
-            if (said.isEmpty()) {
+    record DeliverReports(Subject peer, @JsonProperty("said") List<TunnelReport> reports)
+            implements TunnelCommand {
+        public DeliverReports {
+            reports = List.copyOf(reports);
+            if (reports.isEmpty()) {
                 throw new IllegalArgumentException(
                         "a tunnel command must contain at least one report");
             }

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** A command for the entity of a Community or service. */
 public sealed interface ResourceCommand extends EntityCommand {
-    /** It is wanted so. */
+    /** Declares the desired state of the Community or Service. */
     record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
         @Override
         public EntityKind kind() {
@@ -21,12 +21,12 @@ public sealed interface ResourceCommand extends EntityCommand {
                 case ServiceSpec _ -> EntityKind.SERVICE;
                 default ->
                         throw new IllegalArgumentException(
-                                wanted.type() + " has no entity of its own");
+                                "no entity exists for record type " + wanted.type());
             };
         }
     }
 
-    /** It is wanted no more. */
+    /** Removes a Community or Service that is no longer declared. */
     record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
 
     /**

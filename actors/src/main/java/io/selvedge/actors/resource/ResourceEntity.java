@@ -71,37 +71,38 @@ public abstract sealed class ResourceEntity
     public EntityDecision<ResourceEvent> decide(ResourceState state, ResourceCommand command) {
         if (command.kind() != kind) {
             throw new IllegalArgumentException(
-                    "told to the %s %s: %s".formatted(kind, name, command));
+                    "entity %s %s received a command for another kind of entity: %s"
+                            .formatted(kind, name, command));
         }
-        var step = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
+        var builder = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
         switch (command) {
-            case ResourceCommand.Declare(var mandate, var wanted) -> {
-                if (isNew(state, mandate) && !isStanding(state, mandate, wanted)) {
-                    step.emit(new ResourceEvent.Declared(mandate, wanted));
+            case ResourceCommand.Declare(var version, var desired) -> {
+                if (isCurrent(state, version) && !isUnchanged(state, version, desired)) {
+                    builder.emit(new ResourceEvent.Declared(version, desired));
                 }
             }
-            case ResourceCommand.Remove(_, var mandate) -> {
-                if (isNew(state, mandate) && isToBeRemoved(state, mandate)) {
-                    step.emit(new ResourceEvent.Removed(mandate));
+            case ResourceCommand.Remove(_, var version) -> {
+                if (isCurrent(state, version) && needsRemoval(state, version)) {
+                    builder.emit(new ResourceEvent.Removed(version));
                 }
             }
             case ResourceCommand.Found(_, var records) ->
                     RecordRecovery.missingRecords(signer.key(), state.published(), records)
-                            .forEach(record -> step.emit(new ResourceEvent.Recovered(record)));
+                            .forEach(record -> builder.emit(new ResourceEvent.Recovered(record)));
         }
-        publish(step);
-        outstanding(step.state()).forEach(step::send);
-        return step.build();
+        publish(builder);
+        outstanding(builder.state()).forEach(builder::send);
+        return builder.build();
     }
 
     @Override
     public ResourceState evolve(ResourceState state, ResourceEvent event) {
         var published = state.published();
         return switch (event) {
-            case ResourceEvent.Declared(var mandate, var wanted) ->
-                    new Wanted(mandate, wanted, published.inEpoch(mandate.epoch()));
-            case ResourceEvent.Removed(var mandate) ->
-                    new Removed(mandate, published.inEpoch(mandate.epoch()));
+            case ResourceEvent.Declared(var version, var desired) ->
+                    new Wanted(version, desired, published.inEpoch(version.epoch()));
+            case ResourceEvent.Removed(var version) ->
+                    new Removed(version, published.inEpoch(version.epoch()));
             case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));
             case ResourceEvent.Published(var record) -> state.with(published.with(record));
         };
@@ -130,46 +131,46 @@ public abstract sealed class ResourceEntity
                 : Optional.empty();
     }
 
-    private static boolean isNew(ResourceState state, IntentVersion mandate) {
-        return state.published().accepts(mandate) && !mandate.isBefore(state.mandate());
+    private static boolean isCurrent(ResourceState state, IntentVersion version) {
+        return state.published().accepts(version) && !version.isBefore(state.mandate());
     }
 
-    private static boolean isStanding(ResourceState state, IntentVersion mandate, Payload wanted) {
-        return state instanceof Wanted(var since, var is, _)
-                && is.equals(wanted)
-                && since.epoch() == mandate.epoch();
+    private static boolean isUnchanged(ResourceState state, IntentVersion version, Payload desired) {
+        return state instanceof Wanted(var since, var current, _)
+                && current.equals(desired)
+                && since.epoch() == version.epoch();
     }
 
     /**
      * Returns whether a removal must be journaled. A resource that was never declared needs no
      * removal, unless records of it were recovered from the fabric.
      */
-    private static boolean isToBeRemoved(ResourceState state, IntentVersion mandate) {
+    private static boolean needsRemoval(ResourceState state, IntentVersion version) {
         return switch (state) {
             case Unknown(var published) -> !published.records().isEmpty();
             case Wanted _ -> true;
-            case Removed removed -> removed.mandate().epoch() < mandate.epoch();
+            case Removed removed -> removed.mandate().epoch() < version.epoch();
         };
     }
 
-    private void publish(DecisionBuilder<ResourceEvent, ResourceState> step) {
-        var published = step.state().published();
+    private void publish(DecisionBuilder<ResourceEvent, ResourceState> builder) {
+        var published = builder.state().published();
         var scope = exclusiveScope(name);
-        var edition = new PublicationBuilder(published, signer, cluster, scope);
+        var publication = new PublicationBuilder(published, signer, cluster, scope);
         var subject = new Subject(cluster, scope.toString());
-        switch (step.state()) {
+        switch (builder.state()) {
             case Unknown _ -> {
                 return;
             }
-            case Wanted wanted -> edition.publish(recordScope(name), subject, wanted.wanted());
+            case Wanted desired -> publication.publish(recordScope(name), subject, desired.wanted());
             case Removed _ -> {
                 var last = tombstone(published.payload(type, subject));
                 if (last != null) {
-                    edition.publishUnlisted(recordScope(name), subject, last);
+                    publication.publishUnlisted(recordScope(name), subject, last);
                 }
             }
         }
-        edition.records().forEach(record -> step.emit(new ResourceEvent.Published(record)));
-        edition.problems().forEach(step::warn);
+        publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
+        publication.problems().forEach(builder::warn);
     }
 }

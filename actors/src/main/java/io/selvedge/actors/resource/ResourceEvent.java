@@ -23,7 +23,7 @@ public sealed interface ResourceEvent {
     /** The Community or service was declared, or its desired state changed. */
     record Declared(IntentVersion mandate, Payload wanted) implements ResourceEvent {}
 
-    /** It is wanted no more. */
+    /** The Community or Service was removed from the desired state. */
     record Removed(IntentVersion mandate) implements ResourceEvent {}
 
     /** A record that was missing from a restored journal was recovered from the fabric. */

@@ -42,7 +42,7 @@ public sealed interface ResourceState {
         }
     }
 
-    /** Since it was declared. */
+    /** The state of a resource that is currently declared. */
     record Wanted(
             IntentVersion mandate,
             Payload wanted,

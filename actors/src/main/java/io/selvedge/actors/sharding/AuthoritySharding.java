@@ -72,7 +72,7 @@ public final class AuthoritySharding implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(ActorSystem<?> system) {
+    public void startOn(ActorSystem<?> system) {
         var sharding = ClusterSharding.get(system);
         var settings = ClusterShardingSettings.create(system);
         kinds.forEach(kind -> init(sharding, settings, kind));

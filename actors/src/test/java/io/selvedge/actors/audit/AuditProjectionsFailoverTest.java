@@ -64,8 +64,8 @@ class AuditProjectionsFailoverTest {
             Cluster.get(other.system()).join(seed.selfAddress());
             await().atMost(TIMEOUT)
                     .until(() -> countUpMembers(one) == 2 && countUpMembers(other) == 2);
-            new AuditProjections(first).moveIn(one.system());
-            new AuditProjections(second).moveIn(other.system());
+            new AuditProjections(first).startOn(one.system());
+            new AuditProjections(second).startOn(other.system());
             long events = write(one);
             await().atMost(TIMEOUT).until(() -> countHistoryRows(first) == events);
 

@@ -36,7 +36,7 @@ class EventMapperTest {
     void mapsEveryEventToReadableText(Object event) {
         var entry = read(event).entry();
         assertThat(entry.event()).matches("[a-z]+(-[a-z]+)*");
-        assertThat(entry.says()).isNotEmpty().doesNotContain("[event", "Optional", "null");
+        assertThat(entry.message()).isNotEmpty().doesNotContain("[event", "Optional", "null");
     }
 
     @Test
@@ -45,7 +45,7 @@ class EventMapperTest {
                 .extracting(report -> {
                     var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, report);
                     var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
-                    return read(event).entry().says();
+                    return read(event).entry().message();
                 })
                 .containsExactly(
                         "its process started",
@@ -64,7 +64,7 @@ class EventMapperTest {
         var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, Cause.of("a\nb"));
         var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, refused);
         var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
-        assertThat(entry.says()).isEqualTo("it refused what \uFFFD[2J\uFFFD sent");
+        assertThat(entry.message()).isEqualTo("it refused what \uFFFD[2J\uFFFD sent");
         assertThat(entry.cause()).isEqualTo(Cause.of("a\uFFFDb"));
     }
 
@@ -105,7 +105,7 @@ class EventMapperTest {
 
     @Test
     void includesEpochAndRemovalReasonInText() {
-        assertThat(read(new FabricEvent.EpochBegun(2)).entry().says())
+        assertThat(read(new FabricEvent.EpochBegun(2)).entry().message())
                 .isEqualTo("epoch 2 of the authority began");
         assertThat(
                         read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.REVOKED))

@@ -114,12 +114,12 @@ public final class CloudNode {
         }
 
         @Override
-        public void moveIn(akka.actor.typed.ActorSystem<?> started) {
+        public void startOn(akka.actor.typed.ActorSystem<?> started) {
             system = started.classicSystem();
             if (isPartitioned) {
                 partition();
             }
-            sharding.moveIn(started);
+            sharding.startOn(started);
         }
 
         @Override

@@ -116,7 +116,7 @@ class PassivationInterceptorTest {
                         .withFallback(sharding.settings())
                         .withFallback(ConfigFactory.load());
         system = ActorSystem.create(Behaviors.<Void>empty(), "selvedge", config);
-        sharding.moveIn(system);
+        sharding.startOn(system);
         var cluster = Cluster.get(system);
         cluster.manager().tell(Join.create(cluster.selfMember().address()));
         return sharding;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces the storage and rate quotas of record writers. Each unknown writer gets {@link
- * Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@value
- * #MAX_UNKNOWN_BYTES} bytes. Stored records are never evicted to make room.
+ * Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@link
+ * FloodLimits#MAX_UNKNOWN_WRITER_BYTES} bytes. Stored records are never evicted to make room.
  */
 final class WriterQuotas {
     private final RecordSet records;

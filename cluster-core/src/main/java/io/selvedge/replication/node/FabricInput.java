@@ -52,7 +52,8 @@ public sealed interface FabricInput {
     }
 
     /**
-     * Provides a payload that this node should publish about itself, such as its {@link LocalPods}.
+     * Provides a payload that this node should publish about itself, such as its {@link
+     * io.selvedge.model.LocalPods}.
      */
     record LocalRecordChanged(Payload payload) implements FabricInput {}
 

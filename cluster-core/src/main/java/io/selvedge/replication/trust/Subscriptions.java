@@ -47,9 +47,9 @@ public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
             scopes.addAll(Scope.OfService.SHARDS);
             nodes.addAll(own.backbone());
             view.grants()
-                    .forEach((mate, other) -> {
+                    .forEach((candidate, other) -> {
                         if (other.payload().site().equals(own.site())) {
-                            nodes.add(mate);
+                            nodes.add(candidate);
                         }
                     });
             for (var name : own.communities()) {

@@ -127,19 +127,19 @@ class ChartIT {
             quoteCharacter = '"',
             textBlock =
                     """
-                    cluster.name=                      | cluster.name is missing: the fabric's name
+                    cluster.name=                      | cluster.name is missing: set it to the name
                     cluster.nmae=beijing               | 'nmae' not allowed
-                    cluster.clusterCIDR={10.244.0.0}   | which is no prefix
+                    cluster.clusterCIDR={10.244.0.0}   | which is not a CIDR
                     cluster.cniType=cilium             | 'flannel', 'calico'
                     cluster.cniType=calico             | cluster.edgePodCIDR is missing
-                    cluster.role=member                | no tunnels between clusters yet
-                    cluster.edgeLabels={is-edge=true}  | give those nodes that label
-                    connector.replicas=2               | can be 1 alone
-                    cluster.fabricCIDR=100.71/16a      | which is no prefix
+                    cluster.role=member                | between clusters are not supported yet
+                    cluster.edgeLabels={is-edge=true}  | add that label to the nodes
+                    connector.replicas=2               | connector.replicas must be 1
+                    cluster.fabricCIDR=100.71/16a      | which is not a CIDR
                     image.tag=20260101                 | want string
-                    strongswan.image.tag=5.9.9         | an image of FabEdge's
-                    agent.resources.limits.memory=64M  | too little for a JVM
-                    cloudAgent.resources.limits.memory=64Mi | too little for a JVM
+                    strongswan.image.tag=5.9.9         | refers to a FabEdge image
+                    agent.resources.limits.memory=64M  | too low for a JVM
+                    cloudAgent.resources.limits.memory=64Mi | too low for a JVM
                     """)
     void rejectsInvalidValueWithReason(String value, String expectedError) throws Exception {
         var result =

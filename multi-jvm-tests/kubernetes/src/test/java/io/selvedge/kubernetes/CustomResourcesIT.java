@@ -78,8 +78,8 @@ class CustomResourcesIT {
                 "of ServiceCIDR kubernetes");
         apply(object("crd.projectcalico.org/v1", "IPPool", "cloud", "cidr: 10.244.0.0/17"));
         awaitRejection(FABRIC.replace("10.244.128.0", "10.244.0.0"), "of IPPool cloud");
-        awaitRejection(FABRIC.replace("beijing", "second"), "a cluster has one Fabric");
-        awaitRejection(nodeWith("10.244.1.0/24, 10.9.0.0/24"), "10.9.0.0/24 is no prefix inside");
+        awaitRejection(FABRIC.replace("beijing", "second"), "can have only one Fabric");
+        awaitRejection(nodeWith("10.244.1.0/24, 10.9.0.0/24"), "10.9.0.0/24 is not a CIDR within");
     }
 
     @Test
@@ -254,15 +254,15 @@ class CustomResourcesIT {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "fabricCIDR: 100.71.0.0/16 | fabricCIDR: 100.71.0.0/25 | a range of at least 256",
-                "fabricCIDR: 100.71.0.0/16 | fabricCIDR: fd71::/121   | a range of at least 256",
+                "fabricCIDR: 100.71.0.0/16 | fabricCIDR: 100.71.0.0/25 | CIDR with at least 256",
+                "fabricCIDR: 100.71.0.0/16 | fabricCIDR: fd71::/121   | CIDR with at least 256",
                 "fabricCIDR: 100.71.0.0/16 | fabricCIDR: 10.96.7.0/24 | fabricCIDR overlaps",
-                "[10.244.0.0/16,           | [10.244.1.0/16,          | nothing after the prefix",
+                "[10.244.0.0/16,           | [10.244.1.0/16,          | no host bits set",
                 "[10.96.0.0/16]            | [10.244.8.0/24]          | clusterCIDRs and serviceCIDRs overlap",
-                "cidr: 10.244.128.0/17     | cidr: 10.245.0.0/17      | a pool lies outside",
+                "cidr: 10.244.128.0/17     | cidr: 10.245.0.0/17      | a pod pool is outside",
                 "maskSize: 24              | maskSize: 17             | longer than that of the pool",
-                "connector.example.com     | `udp://example.com`      | perhaps a port",
-                "name: beijing             | name: bei.jing           | without dots",
+                "connector.example.com     | `udp://example.com`      | an optional port",
+                "name: beijing             | name: bei.jing           | must have no dots",
                 "connectors: [{ node: cloud1, publicAddresses: [203.0.113.9, connector.example.com] }] | connectors: [] | at least 1",
             })
     void rejectsInvalidFabric(String good, String bad, String expectedError) throws IOException {

@@ -154,7 +154,7 @@ class OperatorIT {
         for (var subresource : List.of("", "status")) {
             assertThatThrownBy(
                             () -> annotateAsKubelet(subresource, "argument.fabedge.io/log-level"))
-                    .hasMessageContaining("no kubelet changes");
+                    .hasMessageContaining("kubelets must not change");
             annotateAsKubelet(subresource, "example.org/own" + subresource);
         }
         kubernetes.kubectl(

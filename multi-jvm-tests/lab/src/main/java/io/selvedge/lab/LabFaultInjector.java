@@ -91,7 +91,7 @@ public final class LabFaultInjector {
      * Boots a host in the least favorable order that its systemd units allow: first the boot-time
      * firewall, then the pods, and the Selvedge node last.
      *
-     * @param newAddress whether the pods get new IP addresses instead of their previous ones
+     * @param newAddresses whether the pods get new IP addresses instead of their previous ones
      */
     public void powerOn(String node, boolean newAddresses) {
         powerOnWithoutNode(node, newAddresses);

@@ -116,7 +116,7 @@ final class AuthorityClient implements FabricApi {
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrolment FOLDER%s"
+                                "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, or --api URL with --enrolment DIR%s"
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 

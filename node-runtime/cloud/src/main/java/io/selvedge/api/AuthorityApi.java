@@ -90,7 +90,7 @@ public final class AuthorityApi implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(akka.actor.typed.ActorSystem<?> system) {
+    public void startOn(akka.actor.typed.ActorSystem<?> system) {
         bind(system.classicSystem())
                 .whenComplete((binding, failed) -> {
                     if (failed != null) {
@@ -103,7 +103,7 @@ public final class AuthorityApi implements ClusterComponent {
                                 system.scheduler()
                                         .scheduleOnce(
                                                 RETRY_DELAY,
-                                                () -> moveIn(system),
+                                                () -> startOn(system),
                                                 system.executionContext());
                     }
                 });

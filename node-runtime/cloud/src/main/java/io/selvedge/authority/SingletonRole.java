@@ -28,7 +28,7 @@ record SingletonRole(String name, Consumer<Boolean> onActiveChanged) implements 
     }
 
     @Override
-    public void moveIn(ActorSystem<?> system) {
+    public void startOn(ActorSystem<?> system) {
         Behavior<Void> singleton =
                 Behaviors.setup(_ -> {
                     onActiveChanged.accept(true);

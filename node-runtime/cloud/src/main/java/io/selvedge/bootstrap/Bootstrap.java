@@ -81,7 +81,7 @@ public final class Bootstrap implements ClusterComponent {
     }
 
     @Override
-    public void moveIn(akka.actor.typed.ActorSystem<?> typed) {
+    public void startOn(akka.actor.typed.ActorSystem<?> typed) {
         var system = typed.classicSystem();
         if (!onlyCloudNode) {
             ContactPoints.of(system)

@@ -19,8 +19,8 @@ public record BoundToken(String id, Instant issued, String node, String nodeUid)
         /**
          * Verifies a token and returns its claims. May block for several seconds.
          *
-         * @throws JoinRejectedException if the token is not an agent token for this fabric; any
-         *     other failure may be temporary
+         * @throws io.selvedge.join.JoinRejectedException if the token is not an agent token for
+         *     this fabric; any other failure may be temporary
          */
         BoundToken of(String token) throws IOException;
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What an operator wants, as single declarations with the places where they stand, and how a whole
- * intent is assembled from them, whatever they were read from. {@link
- * io.selvedge.intent.IntentAssembler} is the way in, {@link io.selvedge.intent.IntentSource} the
- * port of those who read. Pure.
+ * Models the intent, which is the desired state that an operator declares. Each declaration records
+ * its source location. {@link io.selvedge.intent.IntentAssembler} combines the declarations into
+ * one intent, and {@link io.selvedge.intent.IntentSource} is the interface that readers of
+ * declarations implement. This package performs no I/O.
  */
 @NullMarked
 package io.selvedge.intent;

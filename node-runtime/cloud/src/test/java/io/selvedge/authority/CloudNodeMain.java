@@ -189,7 +189,7 @@ final class CloudNodeMain {
         }
 
         @Override
-        public void moveIn(akka.actor.typed.ActorSystem<?> started) {
+        public void startOn(akka.actor.typed.ActorSystem<?> started) {
             system = started.classicSystem();
         }
     }

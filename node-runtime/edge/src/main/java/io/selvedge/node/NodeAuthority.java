@@ -84,14 +84,15 @@ public interface NodeAuthority extends AutoCloseable {
     }
 
     /**
-     * What an authority needs of its node.
+     * The services that a node provides to the authority that runs on it.
      *
-     * @param view of the records that the node holds now; on many threads
-     * @param lastSeen when nodes last answered this one, by name; on many threads
+     * @param view returns the node's current view; called from many threads
+     * @param lastSeen returns the time of the last reply from each node, by name; called from many
+     *     threads
      * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
-     * @param intentListener told of what is wanted, where manifests are read
-     * @param records what the node's fabric plane holds of the authority's
-     * @param publish told what the entities here publish; does not wait
+     * @param intentListener receives the desired state, on the node that reads the manifests
+     * @param records looks up the authority's records that the node agent stores
+     * @param publish receives the records that the local entities publish; does not block
      */
     record Host(
             Identity identity,

@@ -184,7 +184,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     /**
      * A new authority key that replaces a lost key.
      *
-     * @param revocation the root-signed trust bundle that lists both the lost key and the new key
+     * @param trustBundle the root-signed trust bundle that lists both the lost key and the new key
      */
     public record Successor(RecordKeys keys, SignedRecord trustBundle) {
         public RecordKey key() {
@@ -228,7 +228,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     /**
      * The revocation of an authority's key, with its consequences.
      *
-     * @param revocation the root-signed revocation; revocations that the retired authority issued
+     * @param trustBundle the root-signed revocation; revocations that the retired authority issued
      *     stay in effect
      * @param orphanedNodes the names of the nodes that have no grant from another authority
      * @param isLast whether no authority would be left to grant or revoke

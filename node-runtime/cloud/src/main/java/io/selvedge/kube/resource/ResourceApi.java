@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 
 /**
  * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and
- * throw {@link KubernetesClientException} on failure.
+ * throw {@code KubernetesClientException} on failure.
  */
 public final class ResourceApi implements AutoCloseable {
 

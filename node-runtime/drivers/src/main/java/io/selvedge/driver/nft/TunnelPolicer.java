@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rate-limits the encrypted tunnel traffic of a node that exceeds its {@link SenderLimit}, because
+ * Rate-limits the encrypted tunnel traffic of a node that exceeds its {@link FloodLimits}, because
  * the packet filter drops a flood only after it has been decrypted.
  *
  * <p>The limit also affects the node's pods, and is lifted after one minute without flooding.

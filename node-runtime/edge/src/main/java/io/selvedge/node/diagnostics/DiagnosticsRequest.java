@@ -107,7 +107,7 @@ public sealed interface DiagnosticsRequest {
     static int parseCount(String count) {
         if (!count.matches("[1-9]\\d?") || Integer.parseInt(count) > MAX_PING_COUNT) {
             throw new IllegalArgumentException(
-                    "count is '%s', not 1 to %d".formatted(count, MAX_PING_COUNT));
+                    "invalid count '%s': must be from 1 to %d".formatted(count, MAX_PING_COUNT));
         }
         return Integer.parseInt(count);
     }

@@ -61,8 +61,8 @@ public final class DiagnosticsService {
     /**
      * Creates the service for the local node.
      *
-     * @param absenceReason see {@link NodeAuthority#absenceReason}
-     * @param problems see {@link NodeAuthority#problems}
+     * @param absenceReason see {@code NodeAuthority.absenceReason}
+     * @param problems see {@code NodeAuthority.problems}
      */
     public DiagnosticsService(
             StatusRegistry statusRegistry,

@@ -66,8 +66,8 @@ public final class FlightRecordWriter {
     /**
      * Creates a writer that stores its files under the given data directory.
      *
-     * @param queryPeer sends {@link #QUESTION} to the peer with the given name and returns the
-     *     response
+     * @param queryPeer sends {@link PeerRequest.FlightRecord} to the peer with the given name and
+     *     returns the response
      * @param interval the delay after a failure, which allows time to diagnose its cause, and the
      *     delay between two queries
      */
@@ -85,8 +85,8 @@ public final class FlightRecordWriter {
     }
 
     /**
-     * Formats the response to {@link #QUESTION}. Events have ages instead of timestamps, so the
-     * clocks of the two nodes need not agree.
+     * Formats the response to {@link PeerRequest.FlightRecord}. Events have ages instead of
+     * timestamps, so the clocks of the two nodes need not agree.
      */
     static String answer(List<FlightRecorder.Event> notes) {
         return notes.stream()

@@ -84,7 +84,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
 
     /**
      * A gossip datagram received from a fabric address, with its arrival time according to {@link
-     * #millis}.
+     * MonotonicClock#nowMillis}.
      */
     record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 

@@ -33,7 +33,7 @@ final class RecordIndex {
 
     /**
      * Returns the result that merging a record would have, like {@link
-     * io.selvedge.replication.index.RecordSet#judge}.
+     * io.selvedge.replication.index.RecordSet#previewMerge}.
      */
     MergeResult judge(SignedRecord record) {
         var existing = bySlot.getOrDefault(record.slotHash(), List.of());

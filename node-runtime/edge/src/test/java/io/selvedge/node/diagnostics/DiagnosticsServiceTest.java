@@ -315,8 +315,8 @@ class DiagnosticsServiceTest {
     @Test
     void tracksChangeOnAffectedNodes() throws IOException {
         changes.updateView(fabric.view());
-        changes.heard("earlier", "earlier");
-        changes.heard("5e1f0c3a", "earlier");
+        changes.recordProgress("earlier", "earlier");
+        changes.recordProgress("5e1f0c3a", "earlier");
         fabric.setCommunityMembers(1, 2);
         changes.updateView(fabric.view());
         for (var node : List.of(0, 1)) {
