@@ -2,44 +2,44 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# Boots a Debian 12 with a node installed, and again after the node was uninstalled: some six minutes,
-# as root, in an emulator that needs no KVM. From the boot's first moment on a pod sends to another
-# node's, and a dialer raises the network without waiting for anything, as those of modems do. Fails
-# when a packet of the pod leaves the installed machine, or none leaves the other.
+# Boots a Debian 12 VM with a node installed, and again after uninstalling the node. A pod sends to a remote pod from
+# the start of the boot, and a dialer brings up the network without waiting for other units, as modem dialers do.
+# Fails if a pod packet leaves the VM while the node is installed, or if none leaves afterwards.
+# Requires root but not KVM. Takes about six minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-: "${JAVA_HOME:?has to name the JDK 25 that the node will run on}"
-work=$(mktemp -dp /var/tmp) machine=$work/machine broken=0
+: "${JAVA_HOME:?must be set to the JDK 25 for the node}"
+work=$(mktemp -dp /var/tmp) guest=$work/guest failed=0
 trap 'rm -rf "$work"' EXIT
 
-inside() { # runs a command in the machine's root, without this host's network
-  unshare --mount --net sh -c 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"' "$machine" "$@"
+run_in_guest() { # runs a command in the guest's root directory, without network access
+  unshare --mount --net sh -c 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"' "$guest" "$@"
 }
 node() {
-  inside /opt/java/bin/java @/opt/selvedge/node.jvmoptions -cp /opt/selvedge/edge.jar io.selvedge.cli.node.NodeMain "$@"
+  run_in_guest /opt/java/bin/java @/opt/selvedge/node.jvmoptions -cp /opt/selvedge/edge.jar io.selvedge.cli.node.NodeMain "$@"
 }
 
 unit() { # NAME WANTED-BY LINE...
-  printf '%s\n' "${@:3}" >"$machine/etc/systemd/system/$1.service"
-  ln -s "../$1.service" "$machine/etc/systemd/system/$2.target.wants/"
+  printf '%s\n' "${@:3}" >"$guest/etc/systemd/system/$1.service"
+  ln -s "../$1.service" "$guest/etc/systemd/system/$2.target.wants/"
 }
 
-boot() { # leaves what the machine reports in $work/$1, and what passed its network card in $work/$1.pcap
-  mkfs.ext4 -qF -d "$machine" "$work/disk" 3G >/dev/null
+boot() { # NAME: writes the guest's report to $work/NAME and its network traffic to $work/NAME.pcap
+  mkfs.ext4 -qF -d "$guest" "$work/disk" 3G >/dev/null
   timeout 1200 qemu-system-x86_64 -smp 1 -m 1G -display none -no-reboot -serial "file:$work/console" \
-    -kernel "$machine"/boot/vmlinuz-* -initrd "$machine"/boot/initrd.img-* \
+    -kernel "$guest"/boot/vmlinuz-* -initrd "$guest"/boot/initrd.img-* \
     -append "root=/dev/vda rw console=ttyS0 net.ifnames=0 systemd.default_timeout_start_sec=900" \
     -drive "file=$work/disk,format=raw,if=virtio,cache=unsafe" -netdev user,id=net,restrict=on \
     -device virtio-net-pci,netdev=net -object "filter-dump,id=dump,netdev=net,file=$work/$1.pcap" ||
     { tail -n 20 "$work/console"; exit 1; }
   tr -d '\r' <"$work/console" | sed -n 's/^REPORT //p' | sort -sn >"$work/$1"
-  printf '\n%s: begun and up, in ms since the kernel started\n' "$1"
+  printf '\n%s: start and activation times, in ms since the kernel started\n' "$1"
   cat "$work/$1"
-  echo "left in clear text: $(leaked "$1")"
+  echo "unencrypted packets sent: $(leaked "$1")"
 }
 leaked() { tcpdump -nr "$work/$1.pcap" 'ip and net 10.244.0.0/16' 2>/dev/null | wc -l; }
 at() { awk -v unit="$1" -v what="$2" '$3 == unit { print $what }' "$work/installed"; }
-promise() { "${@:2}" || { echo "BROKEN: $1"; broken=1; }; }
+check() { "${@:2}" || { echo "FAILED: $1"; failed=1; }; }
 
 type qemu-system-x86_64 mmdebstrap tcpdump >/dev/null ||
   apt-get install -qq -y --no-install-recommends qemu-system-x86 mmdebstrap tcpdump >/dev/null
@@ -49,18 +49,18 @@ type qemu-system-x86_64 mmdebstrap tcpdump >/dev/null ||
 ./selvedge enroll node --authority "$work/authority" --manifests examples/demo --to "$work/nodes" >/dev/null
 mmdebstrap --quiet --variant=minbase --include=systemd-sysv,udev,dbus,nftables,iproute2,iputils-ping,procps \
   --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containerd \
-  --include=linux-image-cloud-amd64 bookworm "$machine"
-mkdir "$machine/etc/selvedge"
-cp -a "$work/nodes/edge1" "$machine/etc/selvedge/enrolment"
-cp -a target/dist "$machine/opt/selvedge"
-cp -a "$JAVA_HOME" "$machine/opt/java"
+  --include=linux-image-cloud-amd64 bookworm "$guest"
+mkdir "$guest/etc/selvedge"
+cp -a "$work/nodes/edge1" "$guest/etc/selvedge/enrolment"
+cp -a target/dist "$guest/opt/selvedge"
+cp -a "$JAVA_HOME" "$guest/opt/java"
 echo 'selvedge.node { name = edge1, data-dir = /var/lib/selvedge, enrolment = /etc/selvedge/enrolment }' \
-  >"$machine/etc/selvedge/node.conf"
+  >"$guest/etc/selvedge/node.conf"
 
 unit pod sysinit '[Unit]' DefaultDependencies=no '[Service]' 'ExecStartPre=sh -e /opt/pod' \
   'ExecStart=ip netns exec pod ping -qi 0.1 10.244.2.7'
-cat >"$machine/opt/pod" <<'END'
-ip link add cni0 address 02:00:00:00:00:01 type bridge # else udev gives it another, unseen by the pod
+cat >"$guest/opt/pod" <<'END'
+ip link add cni0 address 02:00:00:00:00:01 type bridge # a fixed MAC address, or udev would change it after the pod has cached it
 ip address add 10.244.1.1/24 dev cni0
 ip link set cni0 up
 ip netns add pod
@@ -73,7 +73,7 @@ sysctl -qw net.ipv4.ip_forward=1
 END
 unit dialer multi-user '[Unit]' After=pod.service '[Service]' Type=oneshot RemainAfterExit=yes \
   'ExecStart=sh /opt/dialer'
-cat >"$machine/opt/dialer" <<'END'
+cat >"$guest/opt/dialer" <<'END'
 ip link set eth0 up
 ip address add 10.0.2.15/24 dev eth0
 ip route add default via 10.0.2.2
@@ -82,7 +82,7 @@ nft list counters | awk '$1 == "packets" { sum += $2 } END { print sum + 0 }' >/
 END
 unit report multi-user '[Unit]' 'After=dialer.service containerd.service strongswan.service' \
   '[Service]' 'ExecStart=sh /opt/report' StandardOutput=tty TTYPath=/dev/ttyS0
-cat >"$machine/opt/report" <<'END'
+cat >"$guest/opt/report" <<'END'
 until ss -Hulne 'sport = :500' | grep -q service; do sleep 1; done
 echo "REPORT UDP 500: $(ss -Hulne 'sport = :500' | grep -o '[^/]*\.service' | sort -u)"
 echo "REPORT refused: $(journalctl -u selvedge -u selvedge-filter | grep -ciE 'not permitted|permission denied|not supported by protocol')"
@@ -90,30 +90,30 @@ echo "REPORT probe: $(ip -n selvedge-probe -br link show eth0)"
 echo "REPORT dropped: $(cat /run/dropped)"
 for unit in selvedge-filter.service sysinit.target network-pre.target dialer.service selvedge.service \
   containerd.service strongswan.service; do
-  begun=$(systemctl show -P InactiveExitTimestampMonotonic $unit)
+  started=$(systemctl show -P InactiveExitTimestampMonotonic $unit)
   up=$(systemctl show -P ActiveEnterTimestampMonotonic $unit)
-  printf 'REPORT %6d %6d  %s %s\n' $((begun / 1000)) $((up / 1000)) $unit "$(systemctl is-active $unit)"
+  printf 'REPORT %6d %6d  %s %s\n' $((started / 1000)) $((up / 1000)) $unit "$(systemctl is-active $unit)"
 done
 systemctl poweroff -ff
 END
 
 node node install --config /etc/selvedge/node.conf >/dev/null
-complaints=$(inside systemd-analyze verify --man=no default.target 2>&1) || true
-promise "systemd has nothing to say of the units: $complaints" test -z "$complaints"
+warnings=$(run_in_guest systemd-analyze verify --man=no default.target 2>&1) || true
+check "systemd-analyze reports no problems in the units: $warnings" test -z "$warnings"
 boot installed
 node node uninstall --config /etc/selvedge/node.conf
 boot uninstalled
 
 echo
 for unit in sysinit.target network-pre.target dialer.service containerd.service; do
-  promise "the filter stands before $unit" test "$(at selvedge-filter.service 2)" -le "$(at $unit 1)"
+  check "the filter is loaded before $unit" test "$(at selvedge-filter.service 2)" -le "$(at $unit 1)"
 done
-promise "no packet of a pod leaves in clear text" test "$(leaked installed)" = 0
-promise "the pod did send" grep -q 'dropped: [1-9]' "$work/installed"
-promise "without the filter they leave, or this proves nothing" test "$(leaked uninstalled)" -gt 0
-promise "its unit refuses the node nothing that it needs" grep -q 'refused: 0' "$work/installed"
-promise "the probe's namespace is the machine's" grep -q 'probe: eth0.* UP' "$work/installed"
-promise "the node has the port of IKE" grep -q 'UDP 500: selvedge.service' "$work/installed"
-promise "the package's daemon has it again afterwards" grep -q 'UDP 500: strongswan.service' "$work/uninstalled"
-[ $broken = 1 ] || echo "all as promised"
-exit $broken
+check "no pod packet is sent unencrypted" test "$(leaked installed)" = 0
+check "the filter dropped packets of the pod" grep -q 'dropped: [1-9]' "$work/installed"
+check "pod packets are sent unencrypted without the filter (control case)" test "$(leaked uninstalled)" -gt 0
+check "the systemd unit permits everything that the node needs" grep -q 'refused: 0' "$work/installed"
+check "the probe namespace is visible on the host" grep -q 'probe: eth0.* UP' "$work/installed"
+check "the node listens on the IKE port" grep -q 'UDP 500: selvedge.service' "$work/installed"
+check "the distribution's IKE daemon listens on the port again after uninstalling" grep -q 'UDP 500: strongswan.service' "$work/uninstalled"
+[ $failed = 1 ] || echo "ALL CHECKS PASSED"
+exit $failed

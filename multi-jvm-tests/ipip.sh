@@ -2,15 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # Copyright the Selvedge authors
 #
-# A cloud agent on IPIP as Calico lays it out (N8, N13), for hosts whose kernel has none: the lab of
-# examples/calico in an emulated Debian 12, as root. Its cloud changes from VXLAN to IPIP while it runs.
+# Tests a cloud agent on Calico's IPIP overlay, on hosts whose kernel lacks IPIP. Runs the lab of examples/calico in an
+# emulated Debian 12 and switches the cloud from VXLAN to IPIP while it is running. Requires root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . multi-jvm-tests/guest.sh
 
-cp -a examples/calico "$machine/opt/calico"
+cp -a examples/calico "$guest/opt/calico"
 in_guest <<'END'
-to_ipip() { # node, its address in the overlay, the other's, the other's host
+to_ipip() { # NODE OVERLAY_ADDRESS PEER_OVERLAY_ADDRESS PEER_HOST_ADDRESS
   on $1 ip -batch - <<<"address add $2/32 dev tunl0
 link set tunl0 up
 route replace $3/26 via $4 dev tunl0 proto bird onlink
@@ -21,8 +21,8 @@ lab up -f /opt/calico --timeout 20m
 to_ipip cloud1 10.244.7.64 10.244.9.128 10.99.1.3
 to_ipip cloud2 10.244.9.128 10.244.7.64 10.99.1.2
 until on cloud2 ip route show table 223 | grep 'via 10.99.1.2 dev tunl0'; do sleep 1; done
-for way in cloud2{-a,}:10.245.0.2 cloud2-a:192.168.50.11 edge1{-a,}:10.244.9.130 edge1-a:10.99.1.3; do
-  echo -n "from ${way%:*}: "; on ${way%:*} fping -r8 ${way#*:}
+for flow in cloud2{-a,}:10.245.0.2 cloud2-a:192.168.50.11 edge1{-a,}:10.244.9.130 edge1-a:10.99.1.3; do
+  echo -n "from ${flow%:*}: "; on ${flow%:*} fping -r8 ${flow#*:}
 done
 lab status | grep 'clear-text packets: 0'
 END

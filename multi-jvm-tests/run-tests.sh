@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The command `./selvedge test`. The launcher sources this file, which uses its functions and ends the process.
+# The command `./selvedge test`. The launcher sources this file, which uses its functions and exits the process.
 # A group is a JUnit tag on a test class; `unit` is every class without one. TESTING.md describes the groups.
 default_groups=(unit kernel postgres apiserver simulator packaging demo)
 full_groups=(slow cluster kubernetes lab search)
@@ -65,7 +65,7 @@ summarize() {
     done
   fi
   for file in "$here"/target/not-{here,run}; do
-    [ ! -e "$file" ] || { printf '\nNot run on this machine:\n'; sort -u "$file" | sed 's/^/  /'; }
+    [ ! -e "$file" ] || { printf '\nNot run on this host:\n'; sort -u "$file" | sed 's/^/  /'; }
   done
   awk -v seconds=$SECONDS -v code="${codes[2]}" -v checks="${checks:+${codes[1]}}" -v replay="./selvedge test${full:+ --full}${properties[*]:+ ${properties[*]}} --seed $seed --only" '
     /\[[A-Z]+\] Tests run: / {
@@ -83,7 +83,7 @@ summarize() {
       for (class in time) printf "  %6.1f s  %s\n", time[class], class | slowest
       close(slowest)
       for (class in broken) printf "%s  %s %s\n", replays++ ? "" : "\nTo run a failed class again with the same seed:\n", replay, class
-      if (code != 0) print "\nMaven stopped at a failure, so later modules did not run. Its whole output is in target/test.log."
+      if (code != 0) print "\nMaven stopped at a failure, so later modules did not run. Its full output is in target/test.log."
       else if (run == skipped) print "\nNo test ran."
       print "\nStatic checks: " (checks == "" ? "skipped" : checks == 0 ? "passed" : "FAILED; the errors are above and in target/checks.log")
       printf "Total: %d classes in %d min %02d s\n", classes, seconds / 60, seconds % 60
@@ -104,7 +104,7 @@ if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then
 fi
 install_packages
 
-# Only --full compiles Kubernetes. The binaries are fetched while Maven compiles; a test that lacks them says so.
+# Only --full compiles Kubernetes. The binaries are fetched while Maven compiles; tests that lack them are reported as not run.
 [ -n "$full" ] || export SELVEDGE_KUBERNETES=packaged
 programs=()
 ! is_in kubernetes "${groups[@]}" || programs=(coredns kubelet helm3 helm4)
@@ -130,8 +130,8 @@ rm -f "$here"/target/not-{run,here}
 codes=(0 0 0) code=0
 fetch_kubernetes | run_checks | run_tests || codes=("${PIPESTATUS[@]}")
 summarize || code=1
-# In CI, skipped Kubernetes tests are a failure, unless the binaries cannot be installed on this machine.
+# In CI, skipped Kubernetes tests are a failure, unless the binaries cannot be installed on this host.
 if [[ -n ${CI-} && -e $here/target/not-run ]] && { [ -n "$full" ] || command -v micromamba >/dev/null; }; then
-  say "failing, because CI is set and Kubernetes tests did not run"; code=1
+  log "failing, because CI is set and Kubernetes tests did not run"; code=1
 fi
 exit $code

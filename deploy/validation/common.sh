@@ -1,4 +1,4 @@
-# What the lanes of this folder share. Each names its lab in $name, runs in the checkout, and needs root.
+# Shared functions of the validation scripts. Set $name to the name of the lab before sourcing this file. Requires root.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 root=/run/selvedge-lab/$name
@@ -9,16 +9,17 @@ fail() { step "FAILED: $*"; exit 1; }
 await() { local until=$((SECONDS + 300)); until "$@" 2>/dev/null; do [ $SECONDS -lt $until ] || fail "$*"; sleep "${pause-1}"; done; }
 address() { on "$1" ip -4 -o address show eth0 | grep -oP 'inet \K[0-9.]+'; }
 status() { echo status | socat -t5 - "UNIX-CONNECT:$root/nodes/$1/data/node.sock"; }
-carries() { for each in "$@"; do [ "$(status "$each" | jq -r .health)" = carries ] || return; done; }
-direct() { [[ "$(lab status)" != *relay* ]]; }
+healthy_status='healthy|carries' # older builds report the second value
+healthy() { for each in "$@"; do [[ "$(status "$each" | jq -r .health)" =~ ^($healthy_status)$ ]] || return; done; }
+no_relay() { [[ "$(lab status)" != *relay* ]]; }
 
-# Prints the folder of a commit's build, which is made once.
+# Builds a commit, unless its build is cached, and prints the directory of the build.
 build_of() {
-  local folder="${XDG_CACHE_HOME:-$HOME/.cache}/selvedge/release-$(git rev-parse --short=8 "$1")"
-  [ -e "$folder/selvedge" ] || { mkdir -p "$folder" && git archive "$1" | tar -x -C "$folder"; }
-  "$folder/selvedge" version >/dev/null || return
-  "$folder/selvedge" build &>/dev/null || true # An older launcher has recorded all archives by now, and rejects this command.
-  echo "$folder"
+  local directory="${XDG_CACHE_HOME:-$HOME/.cache}/selvedge/release-$(git rev-parse --short=8 "$1")"
+  [ -e "$directory/selvedge" ] || { mkdir -p "$directory" && git archive "$1" | tar -x -C "$directory"; }
+  "$directory/selvedge" version >/dev/null || return
+  "$directory/selvedge" build &>/dev/null || true # An older launcher has recorded all archives by now, and rejects this command.
+  echo "$directory"
 }
 
 pingers=()
@@ -26,7 +27,7 @@ ping_from() {
   nsenter --net="/run/netns/selv-$name-$1" ping -n -i 0.05 "$(address "$2")" >"$root/$1-$2.ping" &
   pingers+=($!)
 }
-none_lost() { # one may be under way
+assert_no_ping_lost() { # ignores the last pings, which may still be in flight
   kill -INT "${pingers[@]}"; wait "${pingers[@]}" || true; pingers=()
   for each in "$root"/*.ping; do
     awk -F'[= ]' -v flow="${each##*/}" '/bytes from/ { n++; if ($6 > last) last = $6 } /transmitted/ { sent = $1 }
@@ -36,5 +37,5 @@ none_lost() { # one may be under way
 }
 
 type jq >/dev/null || apt-get install -qq -y jq >/dev/null
-[ ! -e "$root" ] || { echo "a lab '$name' is up: ./selvedge lab --lab $name down" >&2; exit 2; }
+[ ! -e "$root" ] || { echo "lab '$name' already exists; remove it with: ./selvedge lab --lab $name down" >&2; exit 2; }
 trap '[ -n "${KEEP-}" ] || lab down >/dev/null' EXIT

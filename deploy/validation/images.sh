@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Two clones of HEAD, in two places, build images of one digest for both architectures; and the programs of those for
-# arm64 run, in an emulator. Some ten minutes.
+# Checks that two clones of HEAD in different directories build identical images for both architectures, and that the
+# programs in the arm64 images run in an emulator. Takes about ten minutes.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work="$(mktemp -dp /var/tmp)"
@@ -9,7 +9,7 @@ type qemu-aarch64-static jq >/dev/null || apt-get install -qq -y --no-install-re
 
 for clone in one another/two; do
   git clone -q . "$work/$clone" && "$work/$clone/selvedge" images --no-archive
-  rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}"/selvedge/debian-13/*/java # so that it is linked anew
+  rm -rf "${XDG_CACHE_HOME:-$HOME/.cache}"/selvedge/debian-13/*/java # forces the Java runtime to be linked again
 done
 diff -r "$work"/{one,another/two}/target/images
 echo "the two builds are equal, byte for byte"

@@ -1,4 +1,4 @@
-# Stands in for Calico's CRDs, as far as they say where pods are.
+# A minimal substitute for Calico's CRDs, with only the fields that describe pod addresses.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: ippools.crd.projectcalico.org }

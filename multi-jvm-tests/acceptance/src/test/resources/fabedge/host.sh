@@ -1,4 +1,4 @@
-# What FabEdge's agent makes on the host of edge3.
+# Creates the host configuration that the FabEdge agent would create on edge3.
 set -e
 cp /usr/lib/cni/{bridge,host-local,loopback,portmap,bandwidth} /opt/cni/bin
 cat >/etc/cni/net.d/fabedge.conflist <<END

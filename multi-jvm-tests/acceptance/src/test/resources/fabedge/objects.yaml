@@ -1,4 +1,5 @@
-# What FabEdge 1.0 has in a cluster in which it serves edge3. Nothing of it runs: it needs ESP in the kernel.
+# The objects of a FabEdge 1.0 installation that manages edge3. FabEdge itself does not run in the
+# test, because it needs ESP support in the kernel.
 apiVersion: v1
 kind: Namespace
 metadata: { name: fabedge }

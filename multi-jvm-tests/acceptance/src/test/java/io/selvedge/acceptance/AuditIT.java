@@ -158,7 +158,7 @@ class AuditIT {
     @Order(3)
     void restoresBackupInNewEpochWithoutChangingTunnels() throws Exception {
         Files.delete(directory.resolve("backup.jsonl.gz"));
-        assertThat(backup("export")).contains("read again and whole");
+        assertThat(backup("export")).contains("created and verified backup");
         var before = fabric.operations();
         restore();
         fabric.awaitStable();
@@ -185,7 +185,7 @@ class AuditIT {
                 .as("%s", nodesWithoutTiming(change))
                 .isTrue();
         var body = body("convergence " + change);
-        assertThat(String.valueOf(body.get("change"))).contains("nodes=5, carrying=5");
+        assertThat(String.valueOf(body.get("change"))).contains("nodes=5, healthy=5");
         fabric.logMeasurement("convergence of a change, per site: " + body.get("sites"));
     }
 
@@ -282,7 +282,7 @@ class AuditIT {
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(doctor.readOutput())
-                .contains("! wrong.yaml:1:", "not all that is wanted counts");
+                .contains("! wrong.yaml:1:", "part of the desired state was not accepted");
     }
 
     @Test
@@ -332,7 +332,7 @@ class AuditIT {
 
     private void restore() throws IOException, InterruptedException {
         deleteJournal();
-        assertThat(backup("import")).contains("the authority goes on above what the fabric holds");
+        assertThat(backup("import")).contains("the authority republishes its records with higher version numbers");
         fabric.lab().process("cloud1").start();
     }
 
@@ -361,7 +361,7 @@ class AuditIT {
     }
 
     private static String desiredIntentId() {
-        return String.valueOf(body("GET /v1/status").get("wanted"));
+        return String.valueOf(body("GET /v1/status").get("desired"));
     }
 
     private static Map<?, ?> body(String request) {

@@ -177,7 +177,7 @@ table ip proxy {
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(fabric.query("cloud1", "explain edge1 cloud2"))
-                                .contains("edge1 is closed to the cloud"));
+                                .contains("edge1 does not allow traffic with pods in the cloud"));
         lab.applyManifests(nodes);
         LabUnderTest.awaitAnswered(pings, TIMEOUT);
         pings.forEach(Pinger::close);

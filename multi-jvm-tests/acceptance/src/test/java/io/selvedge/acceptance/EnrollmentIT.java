@@ -125,28 +125,28 @@ class EnrollmentIT {
                 .as(shortLived.readOutput())
                 .isEqualTo(ExitCode.FAILED.code());
         assertThat(shortLived.readOutput())
-                .contains("nobody joined as edge5: its invitation has ended");
+                .contains("edge5 did not join: its invitation expired or was revoked");
 
         var inviteCommand = invite("edge3", "edge4");
         var invitations = invitations(inviteCommand, 2);
-        assertThat(join(expired, ExitCode.REFUSED)).contains("this invitation ended at");
+        assertThat(join(expired, ExitCode.REFUSED)).contains("this invitation expired at");
         assertThat(join(withNodeName(invitations.getFirst(), "edge4"), ExitCode.REFUSED))
-                .contains("no invitation of edge4 has this secret");
+                .contains("no invitation for edge4 matches this secret");
         assertThat(join(invitations.getFirst(), ExitCode.DONE))
-                .contains("this machine is edge3 of harbour: edge");
-        assertThat(join(invitations.getFirst(), ExitCode.REFUSED)).contains("was used already");
+                .contains("this host joined as node edge3 of fabric harbour (roles: edge,");
+        assertThat(join(invitations.getFirst(), ExitCode.REFUSED)).contains("was already used");
 
-        assertThat(cloud("revoke", "edge4")).contains("no invitation of it is left");
+        assertThat(cloud("revoke", "edge4")).contains("any pending invitation was canceled");
         assertThat(inviteCommand.process().waitFor())
                 .as(inviteCommand.readOutput())
                 .isEqualTo(ExitCode.FAILED.code());
         assertThat(inviteCommand.readOutput())
-                .contains("edge3 joined, with the key", "nobody joined as edge4");
-        var key = inviteCommand.readOutput().replaceAll("(?s).*with the key (\\w+).*", "$1");
-        assertThat(cloud("revoke", key)).contains("the key %s of edge3 is revoked".formatted(key));
+                .contains("edge3 joined with key", "edge4 did not join");
+        var key = inviteCommand.readOutput().replaceAll("(?s).*joined with key (\\w+).*", "$1");
+        assertThat(cloud("revoke", key)).contains("revoked key %s of edge3".formatted(key));
         assertThat(cloud("nodes"))
                 .containsPattern("edge3 +revoked")
-                .containsPattern("edge4 +wanted");
+                .containsPattern("edge4 +declared");
     }
 
     private ForkedSelvedge invite(String... arguments) throws IOException {
@@ -197,14 +197,14 @@ class EnrollmentIT {
         var at = Files.createTempDirectory(directory, "joined").resolve("enrolment");
         var output = join(token, expected, at);
         if (expected == ExitCode.DONE) {
-            assertThat(join(token, ExitCode.FAILED, at)).contains("is a node already");
+            assertThat(join(token, ExitCode.FAILED, at)).contains("is already enrolled");
             Files.delete(at.resolveSibling("node.conf"));
             var secretHash = Sha256.of(Invitation.parse(token).secret()).hex();
             Files.writeString(at.resolve("invitation"), secretHash);
             assertThat(join(token, expected, at))
                     .as("a join that was interrupted before writing node.conf is resumed")
                     .isEqualTo(output);
-            assertThat(join(token, ExitCode.FAILED, at)).contains("is a node already");
+            assertThat(join(token, ExitCode.FAILED, at)).contains("is already enrolled");
         }
         return output;
     }

@@ -52,7 +52,7 @@ class FabricGuaranteesIT {
 
     @BeforeAll
     static void up() {
-        fabric = LabUnderTest.up("promises");
+        fabric = LabUnderTest.up("guarantees");
     }
 
     @AfterAll
@@ -307,7 +307,7 @@ class FabricGuaranteesIT {
      * path after verifying the path again.
      */
     private static long timesRouteAdded(String prefix) {
-        return Pattern.compile("routes of paths: add \\[[^]]*path " + Pattern.quote(prefix))
+        return Pattern.compile("updating path routes: add \\[[^]]*path " + Pattern.quote(prefix))
                 .matcher(fabric.log("edge1"))
                 .results()
                 .count();
@@ -361,7 +361,7 @@ class FabricGuaranteesIT {
                 assertThat(memory).isBetween(1L, MAX_RESIDENT_MIB);
             }
         }
-        var command = new String[] {"lab", "status", "--lab", "promises", "-o", "json"};
+        var command = new String[] {"lab", "status", "--lab", "guarantees", "-o", "json"};
         var statusCommand = ForkedSelvedge.start(directory.resolve("status"), command);
         assertThat(statusCommand.process().waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(JsonSchemas.violations("status.schema.json", statusCommand.readOutput()))

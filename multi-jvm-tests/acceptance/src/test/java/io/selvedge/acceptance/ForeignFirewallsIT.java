@@ -84,7 +84,7 @@ class ForeignFirewallsIT extends HostileHost {
             assertThat(
                             Await.until(
                                     TIMEOUT.multipliedBy(4),
-                                    () -> fault("edge1", "cloud1").contains("above 1000 bytes")))
+                                    () -> fault("edge1", "cloud1").contains("larger than 1000 bytes")))
                     .as(() -> tunnel("edge1", "cloud1").toString())
                     .isTrue();
             assertThat(tunnel("edge1", "cloud1").health()).isEqualTo("degraded");
@@ -156,7 +156,7 @@ class ForeignFirewallsIT extends HostileHost {
         try (var pinger = fabric.ping("edge1", "cloud1")) {
             try (var _ = applyForeignChange("cloud1", drop.formatted("A"), drop.formatted("D"))) {
                 assertFault("cloud1", "edge1", "chain INPUT");
-                assertFault("edge1", "cloud1", "do not pass");
+                assertFault("edge1", "cloud1", "are blocked");
             }
             LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
         }

@@ -96,8 +96,8 @@ class HelmIT {
                 lab.kubectl(List.of("apply", "-f", FABEDGE.resolve("objects.yaml").toString())),
                 "");
         assertThat(migrate("inspect"))
-                .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "UDP 3478");
-        assertThat(migrate("prepare")).contains("keeps its 1 edges");
+                .contains("clusterCIDR: [10.244.0.0/16]", "cniType: flannel", "UDP port 3478");
+        assertThat(migrate("prepare")).contains("continues to manage its 1 existing edges");
         List.of("cloud1", "edge1", "edge2").forEach(node -> before.put(node, state(node)));
         Thread.ofVirtual()
                 .start(() -> {
@@ -208,8 +208,8 @@ class HelmIT {
                     .untilAsserted(() ->
                             assertThat(sh("kubectl selvedge rollout 0 2>&1 || true"))
                                     .contains(
-                                            "the roll stands: the pod of edge1",
-                                            "it ended with 1",
+                                            "the rollout is stalled: replacing the pod on edge1",
+                                            "exited with code 1",
                                             "Read-only file system"));
             assertThat(sh("kubectl selvedge images"))
                     .containsPattern("edge2 .* localhost/selvedge-edge:");
@@ -324,10 +324,10 @@ class HelmIT {
 
     private void checkMigrationFromFabEdgeAndBack() {
         assertThatThrownBy(() -> migrate("take", "edge1", "--back"))
-                .hasMessageContaining("never FabEdge's");
+                .hasMessageContaining("FabEdge never managed this node");
         assertThat(migrate("inspect"))
                 .containsPattern("edge3 +fabedge +10.244.3.0/24 +beijing.connector +differs")
-                .contains("edge3: it loses tianjin.edge1", "the connector loses tianjin.connector");
+                .contains("edge3: it would lose its tunnel to tianjin.edge1", "the connector would lose its tunnel to tianjin.connector");
         assertThat(
                         JsonSchemas.violations(
                                 "migration.schema.json", migrate("inspect", "-o", "json")))

@@ -344,7 +344,7 @@ class HostileHostIT extends HostileHost {
             assertThat(
                             Await.until(
                                     Duration.ofSeconds(90),
-                                    () -> fault("edge1", "edge4").contains("bytes are lost")))
+                                    () -> fault("edge1", "edge4").contains("the path MTU is only")))
                     .as(fault("edge1", "edge4"))
                     .isTrue();
             assertThat(run("ip route show table 219"))

@@ -77,7 +77,7 @@ class LanIT {
     void locksOutHostThatWasRevokedWhileOffline() throws IOException, InterruptedException {
         long start = System.nanoTime();
         assertThat(selvedge("lab", "add", "edge5", "--site", "plant-a", "--community", "line-1"))
-                .contains("edge5 is a node, and its pods reach all that they may");
+                .contains("added node edge5; its pods can reach all allowed peers");
         fabric.logMeasurement("host added in %.1f s".formatted(secondsSince(start)));
         fabric.reload();
         var communityPings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
@@ -85,7 +85,7 @@ class LanIT {
         communityPings.forEach(Pinger::close);
 
         fabric.lab().cut(NetworkCut.of("edge5", null));
-        assertThat(selvedge("revoke", "edge5")).contains("of edge5 is revoked");
+        assertThat(selvedge("revoke", "edge5")).containsPattern("revoked key \\w+ of edge5");
         assertThat(Await.until(TIMEOUT, () -> peersOf("edge5").isEmpty())).isTrue();
         fabric.lab().healAll();
         var pings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
@@ -105,7 +105,7 @@ class LanIT {
                 .contains("edge1")
                 .doesNotContain("edge5");
 
-        assertThat(selvedge("lab", "remove", "edge5")).contains("edge5 is gone");
+        assertThat(selvedge("lab", "remove", "edge5")).contains("removed node edge5");
         fabric.reload();
         fabric.resetAndAwaitStable();
     }
@@ -145,16 +145,16 @@ class LanIT {
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge3", "cloud1"));
         lab.cut(NetworkCut.of("plant-a", null));
         await().atMost(LONG_TIMEOUT)
-                .until(() -> fabric.query("edge1", "status").contains("certificate ran out"));
+                .until(() -> fabric.query("edge1", "status").contains("certificate expired at"));
         lab.healAll();
         long healed = System.nanoTime();
         await().atMost(LONG_TIMEOUT)
-                .until(() -> !fabric.query("edge1", "status").contains("certificate ran out"));
+                .until(() -> !fabric.query("edge1", "status").contains("certificate expired at"));
         fabric.logMeasurement(
                 "expired certificate renewed %.1f s after the cut was healed"
                         .formatted(secondsSince(healed)));
 
-        assertThat(selvedge("authority", "rollover")).contains("believe no other");
+        assertThat(selvedge("authority", "rollover")).contains("trust only that CA");
         fabric.query("edge1", "restart-cluster");
         var before = Files.readString(renewed);
         await("the certificate is renewed over a new connection")

@@ -109,7 +109,7 @@ class OperationsIT {
                                 .as(
                                         "the status shows the packets that the filter of"
                                                 + " edge2 dropped")
-                                .containsPattern("edge2 +carries +\\d{2,} "));
+                                .containsPattern("edge2 +healthy +\\d{2,} "));
 
         var config = "--config=" + files("edge1").resolve("node.conf");
         assertThat(selvedge("edge1", "swanctl", config, "--direct", "--", "--list-sas").out())
@@ -125,7 +125,7 @@ class OperationsIT {
                         CertificateAuthority.create("beijing", Instant.now(), new SecureRandom())
                                 .certificatePem());
         assertThat(selvedge("edge1", "cert", "verify", config, foreignCa.toString()).err())
-                .contains("no CA that this node believes");
+                .contains("not signed by a CA that this node trusts");
     }
 
     @ParameterizedTest
@@ -254,11 +254,11 @@ class OperationsIT {
                                         "uninstall",
                                         "--config=" + files(node).resolve("node.conf"))
                                 .err())
-                .contains("the node runs");
+                .contains("the node agent is running");
         fabric.lab().process(node).kill();
         runOnNode(node, "node", "uninstall");
         assertThat(difference(node)).isEmpty();
-        assertThat(runOnNode(node, "node", "uninstall")).as("again").contains("stay");
+        assertThat(runOnNode(node, "node", "uninstall")).as("again").contains("were kept");
     }
 
     /**

@@ -320,7 +320,7 @@ class PathsIT {
     @Order(8)
     void flightRecordContainsBothEndsOfFailure() {
         var flights = fabric.lab().files().resolve("nodes/edge1/data/flights").toString();
-        var failover = "edge1   terminate: .*silent, while another connector answers";
+        var failover = "edge1   terminate: .*does not respond to probes, but another connector does";
         if (Exec.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
             var first = activeConnector("edge1");
             fabric.lab().cut(NetworkCut.of("edge1", first));
@@ -391,7 +391,7 @@ class PathsIT {
                     "direct tunnel fails without a connector: " + LabUnderTest.stop(pinger));
         }
         assertThat(Stream.of("edge1", "edge2").map(fabric::log))
-                .allMatch(log -> log.contains("silent, while an edge that relays answers"));
+                .allMatch(log -> log.contains("the tunnel is unresponsive, but a relay edge responds"));
     }
 
     /**

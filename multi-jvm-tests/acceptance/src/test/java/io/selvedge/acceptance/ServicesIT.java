@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,6 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ResetAfterFailure.class)
 class ServicesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Pattern API_OUTDATED =
+            Pattern.compile("not yet according to the Kubernetes API|API is not up to date");
     private static final String TILL_IP = "10.96.0.10";
     private static final String DESK_IP = "10.96.0.11";
     private static final String APART_IP = "10.96.0.12";
@@ -98,7 +101,7 @@ class ServicesIT {
         assertServedBy("edge1-a", APART_IP, ServiceCall.REFUSED);
 
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
-                .contains("goes to the nearest: those of this site")
+                .contains("uses the nearest endpoints, which are in the same site")
                 .containsPattern("edge2-a +edge2 +\\S+ +chosen")
                 .containsPattern("edge3-a .* not-allowed +its node shares no Community")
                 .containsPattern("cloud1-a .* (not-nearest|far)");
@@ -123,12 +126,12 @@ class ServicesIT {
 
         assertThat(selvedge(0, "resolve", TILLS_NAME, "--from", fabric.lab().podAddress("edge1-a")))
                 .contains("from edge1: NOERROR", "nearest first")
-                .containsPattern("edge2-a +edge2 +\\S+ +listed +ready; of this site")
-                .containsPattern("edge3-a .* last +its node shares no Community");
+                .containsPattern("edge2-a +edge2 +\\S+ +included +ready; in the same site")
+                .containsPattern("edge3-a .* fallback +its node shares no Community");
         assertThat(selvedge(0, "resolve", "desk", "--from", "edge1"))
                 .contains("desk.default.svc.cluster.local. A", DESK_IP);
         assertThat(selvedge(1, "resolve", "example.org", "--from", "edge1"))
-                .contains("SERVFAIL", "there is no upstream");
+                .contains("SERVFAIL", "no upstream DNS server is configured");
         assertThat(fabric.query("edge1", "metrics"))
                 .containsPattern("dns_responses_total\\{origin=\"zone\",rcode=\"NOERROR\"} [1-9]");
         var log =
@@ -171,7 +174,7 @@ class ServicesIT {
                 .untilAsserted(() ->
                         assertThat(selvedge(1, "service", "odd", "--from", "edge1"))
                                 .contains(
-                                        "it lies beyond the last step of selvedge.io/nearest",
+                                        "outside the widest scope that selvedge.io/nearest allows",
                                         "nodePort 4500 is not served",
                                         "no EndpointSlice has a port named 'lost'"));
     }
@@ -189,7 +192,7 @@ class ServicesIT {
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(selvedge(1, "service", "apart", "--from", "edge1"))
-                                .contains("is left to a kube-proxy", "nftables, table kube-proxy"));
+                                .contains("is left to kube-proxy", "nftables, table kube-proxy"));
         fabric.run("edge1", "nft", "delete table ip kube-proxy");
         assertThat(fabric.operations().get("edge1 services")).startsWith("0,");
 
@@ -279,13 +282,12 @@ class ServicesIT {
             fabric.resetAndAwaitStable();
             assertThat(selvedge(0, "service", "desk", "--from", "edge1"))
                     .contains(
-                            "its node says that it is ready, and the API does not yet",
-                            "its node runs no such pod");
+                            "ready according to its node, but not yet according to the Kubernetes API",
+                            "its node no longer runs this pod");
             new ServiceManifest("desk", DESK_IP, "", "", List.of("edge2-a")).apply(fabric.lab());
             await().atMost(TIMEOUT)
                     .until(() ->
-                            !selvedge(0, "service", "desk", "--from", "edge1")
-                                    .contains("the API does not"));
+                            !API_OUTDATED.matcher(selvedge(0, "service", "desk", "--from", "edge1")).find());
         } finally {
             done.set(true);
             caller.join();

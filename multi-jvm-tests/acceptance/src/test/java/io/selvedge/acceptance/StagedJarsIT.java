@@ -75,7 +75,7 @@ class StagedJarsIT {
                             .getMethod("of", long.class)
                             .invoke(null, 7L);
             assertThat(outcome.toString())
-                    .startsWith("Held")
+                    .startsWith("Passed")
                     .isEqualTo(Simulation.of(7).toString());
         }
     }

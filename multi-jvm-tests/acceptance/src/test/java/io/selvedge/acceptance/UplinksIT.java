@@ -126,7 +126,7 @@ class UplinksIT {
                         fabric.status("edge1")
                                 .faults()
                                 .getOrDefault("uplinks", "")
-                                .contains("wwan0 is spent"));
+                                .contains("wwan0 is exhausted"));
 
         restart("edge1");
         assertThat(uplink("wwan0", "state")).isEqualTo("exhausted");

@@ -76,7 +76,7 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
         var started = process;
         if (!Await.until(TIMEOUT, () -> !started.isAlive() || fullSyncSeconds() > 0)
                 || !started.isAlive()) {
-            throw new LabException("kube-proxy loads nothing:\n" + Files.readString(log));
+            throw new LabException("kube-proxy did not install its rules; its log:\n" + Files.readString(log));
         }
         var results =
                 List.of(

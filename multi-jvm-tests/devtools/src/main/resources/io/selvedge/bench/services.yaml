@@ -1,4 +1,4 @@
-# The lab of ServiceLab, which adds its pods.
+# The lab for the Service benchmarks, which add their own pods.
 apiVersion: selvedge.io/v1alpha1
 kind: Lab
 metadata: { name: bench }

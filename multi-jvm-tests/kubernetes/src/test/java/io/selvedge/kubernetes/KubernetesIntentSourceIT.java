@@ -140,7 +140,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             KUBERNETES.get().rotateCa();
             await().untilAsserted(() ->
                     assertThat(last().toString())
-                            .contains("last heard", "its certificate is not believed"));
+                            .contains("lost contact with the API server", "the server certificate is not trusted"));
             ChartDeployer.cloudNodeAccess(KUBERNETES.get());
         });
     }
@@ -171,7 +171,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             await().until(() -> edges(last()) == 4 && !last().toString().contains("ended"));
 
             KUBERNETES.get().restore(backup);
-            await().until(() -> last().toString().contains("knows less than before"));
+            await().until(() -> last().toString().contains("the API server has lost changes"));
             assertThat(((DeclaredObjects.Snapshot) last()).rejections())
                     .extracting(DeclaredObjects.Rejection::key)
                     .containsExactly("Node node1", "Node node3", "Node node4", "Community ended");

@@ -65,7 +65,7 @@ class KubernetesStatusIT {
 
     private static final String NODE =
             """
-            {"node":"node%d","current":true,"health":"ready","healthy":2,"tunnels":2,
+            {"node":"node%d","current":true,"health":"healthy","healthy":2,"tunnels":2,
             "unresponsive":[],"errors":[],"problem":null}
             """;
 
@@ -181,7 +181,7 @@ class KubernetesStatusIT {
         await().until(() ->
                 kubectl("get", "events")
                         .matches(
-                                "(?s).*Warning +Refused +node/copied +Node copied: .*10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1.*"));
+                                "(?s).*Warning +Rejected +node/copied +Node copied: .*10.244.1.0/24 overlaps 10.244.1.0/24 of Node node1.*"));
         await().untilAsserted(() ->
                 RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-cloud"));
     }
@@ -191,16 +191,16 @@ class KubernetesStatusIT {
         kubectl("delete", "nodes", "--all");
         kubectl("wait", "--for=condition=Accepted=False", "fabric/beijing", "--timeout=60s");
         assertThat(kubectl("describe", "fabric", "beijing"))
-                .contains("nodes: 3 of 3 are gone at once")
-                .contains("Warning  Refused");
+                .contains("nodes: 3 of 3 objects were deleted at once")
+                .contains("Warning  Rejected");
     }
 
     @Test
     void reportsEntityRejectionOnAffectedNode() throws IOException {
         status.updateRejections(
                 List.of(
-                        "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1; give it one of its own",
-                        "node node1 has no registered keys yet; 'selvedge invite node1' lets its machine join"));
+                        "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1; choose a pod CIDR that is not in use",
+                        "node node1 has no registered keys yet; run 'selvedge invite node1' to let its host join"));
 
         kubectl("wait", "--for=condition=SelvedgeAccepted=False", "node/node2", "--timeout=60s");
         assertThat(kubectl("get", "node/node2", "-o", "json"))

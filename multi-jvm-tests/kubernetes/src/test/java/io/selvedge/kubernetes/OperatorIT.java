@@ -137,11 +137,11 @@ class OperatorIT {
                         .get()
                         .getData()
                         .toString()
-                        .contains("4 pods wait"));
+                        .contains("rolling update paused: 4 agent pods"));
         nodes.unreachable().clear();
         settle(() -> images().equals("{cloud1=one, cloud2=broken, edge1=one, edge2=one}"));
         assertThat(get("configmap/operator", "{.data.state}"))
-                .contains("cloud2", "no other until", "it starts");
+                .contains("cloud2", "waiting for that node to become healthy", "the new pod is starting");
         nodes.unreachable().add("edge1");
         release("two");
         settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
@@ -168,7 +168,7 @@ class OperatorIT {
         before.entrySet().removeAll(pods(pod -> pod.getMetadata().getUid()).entrySet());
         assertThat(before).containsOnlyKeys("edge2");
         assertThat(get("configmap/operator", "{.data.notes}"))
-                .contains("proxy-mode of edge2 has no effect");
+                .contains("proxy-mode on edge2 is ignored");
     }
 
     private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {
@@ -311,7 +311,7 @@ spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec:
             var before = images();
             settle(() ->
                     get("configmap/operator", "{.data.state}")
-                            .contains("another image than the chart"));
+                            .contains("differs from the image in the chart"));
             assertThat(images())
                     .as("no pod is updated while the release is half applied")
                     .isEqualTo(before);

@@ -86,8 +86,8 @@ class TokenEnrollmentIT {
         assertThat(join(tokenOf("node1"), "first"))
                 .as("a later start of the agent keeps the grant")
                 .isEqualTo(first);
-        assertRejected(token, "was used already");
-        assertRejected(signed(token, claims -> claims, clusterKeys()), "was used already");
+        assertRejected(token, "was already used");
+        assertRejected(signed(token, claims -> claims, clusterKeys()), "was already used");
 
         var second = join(tokenOf("node1"), "reinstalled");
         assertThat(second.fabricAddress()).isEqualTo(first.fabricAddress());
@@ -106,8 +106,8 @@ class TokenEnrollmentIT {
                 "is invalid for the target audiences");
         assertRejected(
                 token("cloud", AUDIENCE, "Node", "node2"),
-                "take one of the service account selvedge:agent");
-        assertRejected(tokenOf("node0"), "node0 is no edge");
+                "use a token of the service account selvedge:agent");
+        assertRejected(tokenOf("node0"), "node0 cannot join with a token because it is neither an edge");
         assertRejected(
                 signed(
                         good,
@@ -116,17 +116,17 @@ class TokenEnrollmentIT {
                 "has expired");
         assertRejected(
                 signed(good, claims -> claims, IkeKeys.generate(new SecureRandom())),
-                "Kubernetes does not take this token");
+                "Kubernetes rejected the token");
         var tampered =
                 withChangedClaims(good, claims -> claims.replace("node2", "node3"))
                         + good.substring(good.lastIndexOf('.'));
-        assertRejected(tampered, "Kubernetes does not take this token");
+        assertRejected(tampered, "Kubernetes rejected the token");
         var unbound = kubectl("create", "token", "agent", "--audience", AUDIENCE);
         assertThatThrownBy(() -> join(unbound, "unbound"))
-                .hasMessageContaining("no token that is bound to a Node");
+                .hasMessageContaining("does not contain a token that is bound to a Node");
         assertThatThrownBy(() -> joinAs("node2", unbound)).hasMessageContaining("has no node-name");
         assertThatThrownBy(() -> joinAs("node3", good))
-                .hasMessage("this token is of node2, and gets nothing for node3");
+                .hasMessage("this token is bound to node node2 and cannot be used to join as node3");
         var now = cloud.invitationIssuer().endpoint();
         var outdated =
                 new JoinEndpoint(
@@ -138,7 +138,7 @@ class TokenEnrollmentIT {
                         now.serverFingerprint());
         assertThatThrownBy(() ->
                         ImpostorClient.joinAs(outdated, "node2", good, directory.resolve("late")))
-                .hasMessageContaining("has another CA by now");
+                .hasMessageContaining("the fabric's CA has changed");
         assertThat(directory.resolve("authority/registrations/node2.properties")).doesNotExist();
     }
 

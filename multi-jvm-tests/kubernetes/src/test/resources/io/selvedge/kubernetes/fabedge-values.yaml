@@ -1,5 +1,5 @@
-# Every value of FabEdge's chart 1.0.0, as a host cluster beside Calico might have set them; its images and
-# its limit of memory are refused.
+# Every value of the FabEdge 1.0.0 chart, set as for a host cluster with Calico. Selvedge's chart
+# rejects FabEdge's images and memory limit.
 cluster:
   name: beijing
   role: host

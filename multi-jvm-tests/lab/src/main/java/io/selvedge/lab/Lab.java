@@ -308,7 +308,7 @@ public final class Lab {
             var status = status(node.name());
             if (status == null) {
                 var running = process(node.name()).pid().isPresent();
-                reasons.put(node.name(), running ? "does not answer yet" : "has no running JVM");
+                reasons.put(node.name(), running ? "is not responding yet" : "has no running JVM");
             } else if (!status.isHealthy()) {
                 var unhealthy = new ArrayList<String>();
                 for (var tunnel : status.tunnels()) {

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a lab, taken at one moment: what each node says of itself, the cuts, and the
- * clear-text packets seen. A node that does not answer is down.
+ * A snapshot of a lab: the status that each node reports, the network partitions, and the observed
+ * clear-text packets. A node that does not respond is shown as down.
  *
  * @param pods the pods' addresses by name; empty for a pod that has no address yet
  */

@@ -1,4 +1,4 @@
-# What both servers answer for. No endpoint names a pod, so that no node corrects it.
+# The objects that both DNS servers serve. No endpoint refers to a pod, so no node overrides it.
 { apiVersion: v1, kind: Namespace, metadata: { name: vacant } }
 ---
 { apiVersion: v1, kind: Service, metadata: { name: till, labels: { fabedge.io/global-service: 'true' } }, spec: { clusterIP: 10.96.0.5, clusterIPs: [10.96.0.5, 'fd00:96::5'], ipFamilyPolicy: RequireDualStack, ports: [{ name: web, port: 80 }, { name: echo, port: 53, protocol: UDP }] } }
@@ -71,4 +71,4 @@ endpoints:
 ---
 { apiVersion: v1, kind: Service, metadata: { name: inside }, spec: { type: ExternalName, externalName: till.default.svc.cluster.local } }
 ---
-{ apiVersion: v1, kind: Service, metadata: { name: astray }, spec: { type: ExternalName, externalName: nobody.example.org } }
+{ apiVersion: v1, kind: Service, metadata: { name: astray }, spec: { type: ExternalName, externalName: missing.example.org } }

@@ -131,7 +131,7 @@ final class TunnelChangeDetector {
     String summary() {
         return unrelatedOperations.isEmpty()
                 ? "no IPsec operations"
-                : "ipsec operations only for others ("
+                : "IPsec operations only for other peers ("
                         + String.join("; ", unrelatedOperations)
                         + ")";
     }

@@ -91,8 +91,8 @@ public final class DnsLogCommand implements Callable<Integer> {
     private List<JsonView> queriesFrom(long number) throws IOException {
         return new JsonView(
                         node.query(
-                                "dns-log",
+                                "queries",
                                 new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))
-                .objects("dns-log");
+                .objects("queries");
     }
 }
