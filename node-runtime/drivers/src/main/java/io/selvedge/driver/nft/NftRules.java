@@ -432,8 +432,8 @@ final class NftRules {
 
     private static String[] forBothFamilies(String line) {
         return new String[] {
-            line.replace("IP", "ip").replaceAll("(@[a-z]+)N\\b", "$14"),
-            line.replace("IP", "ip6").replaceAll("(@[a-z]+)N\\b", "$16")
+            line.replace("IP", "ip").replaceAll("(@[a-z_]+)N\\b", "$14"),
+            line.replace("IP", "ip6").replaceAll("(@[a-z_]+)N\\b", "$16")
         };
     }
 
