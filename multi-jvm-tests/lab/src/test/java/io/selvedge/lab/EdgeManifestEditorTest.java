@@ -104,12 +104,12 @@ class EdgeManifestEditorTest {
     void rejectsUnknownCommunityAndInvalidManifests() throws IOException {
         var unknown = new TreeSet<>(List.of("line-9"));
         assertThatThrownBy(() -> manifests().addEdge("edge5", "", List.of(), unknown))
-                .hasMessage("no Community is called line-9; there are line-1, line-2");
+                .hasMessage("Community line-9 not found; available Communities: line-1, line-2");
         var validIntent = intent();
         var nodes = directory.resolve("nodes.yaml");
         Files.writeString(nodes, Files.readString(nodes).replace("10.244.2.0/24", "10.244.2.0/33"));
         assertThatThrownBy(() -> manifests(validIntent).removeNode("edge3"))
-                .hasMessageContaining("mend this first")
+                .hasMessageContaining("fix this first")
                 .hasMessageContaining("nodes.yaml:");
     }
 

@@ -38,7 +38,7 @@ class LabDocumentTest {
         assertThat(extended.without("edge1").port(extended.node("edge2")))
                 .isEqualTo(extended.port(extended.node("edge2")));
         assertThatThrownBy(() -> demo.with("edge5", "moon")).hasMessageContaining("plant-a");
-        assertThatThrownBy(() -> demo.with("edge5", "edge4")).hasMessageContaining("of its own");
+        assertThatThrownBy(() -> demo.with("edge5", "edge4")).hasMessageContaining("dedicated to a single node");
         for (var invalidName : List.of("edge1", "Edge5", "wan")) {
             assertThatThrownBy(() -> demo.with(invalidName, "plant-a"))
                     .hasMessageContaining("'%s'".formatted(invalidName))
@@ -75,13 +75,13 @@ class LabDocumentTest {
                 .hasMessageContaining(
                         "lab.yaml:7:26: spec.sites[2].subnet: 192.168.1.0/25 overlaps")
                 .hasMessageContaining(
-                        "lab.yaml:9:40: spec.nodes[0].address: 192.168.1.1 is not free")
-                .hasMessageContaining("lab.yaml:10:28: spec.nodes[1].site: no site is 'z'")
+                        "lab.yaml:9:40: spec.nodes[0].address: 192.168.1.1 is not a usable host address")
+                .hasMessageContaining("lab.yaml:10:28: spec.nodes[1].site: site 'z' not found")
                 .hasMessageContaining("lab.yaml:11:15: spec.nodes[2].name: 'Edge3'")
                 .hasMessageContaining("lab.yaml:11:7: spec.nodes[2].address: is missing")
                 .hasMessageContaining("lab.yaml:13:15: spec.pods[0].name: 'edge1' is taken")
-                .hasMessageContaining("lab.yaml:14:24: spec.pods[1].node: no node is 'edge9'")
-                .hasMessageContaining("lab.yaml:15:9: spec.nets: is not a field");
+                .hasMessageContaining("lab.yaml:14:24: spec.pods[1].node: node 'edge9' not found")
+                .hasMessageContaining("lab.yaml:15:9: spec.nets: is not a known field");
     }
 
     @Test
@@ -93,13 +93,13 @@ class LabDocumentTest {
         assertThatThrownBy(() -> LabManifests.read(directory).topology())
                 .hasMessageContaining("exactly one document of kind Lab");
         write("kind: [\n");
-        assertThatThrownBy(() -> LabManifests.read(directory)).hasMessageContaining("is not YAML");
+        assertThatThrownBy(() -> LabManifests.read(directory)).hasMessageContaining("is not valid YAML");
     }
 
     @Test
     void rejectsLabNameThatCouldCauseNamespaceCollision() {
         assertThat(new LabPaths("demo").netns("edge1").name()).isEqualTo("selv-demo-edge1");
-        assertThatThrownBy(() -> new LabPaths("a-b")).hasMessageContaining("cannot name a lab");
+        assertThatThrownBy(() -> new LabPaths("a-b")).hasMessageContaining("is not a valid lab name");
     }
 
     private void write(String text) throws IOException {

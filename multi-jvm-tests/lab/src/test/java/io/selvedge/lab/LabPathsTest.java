@@ -33,7 +33,7 @@ class LabPathsTest {
         up("nc");
         up("demo");
         Files.createDirectories(base.resolve("half"));
-        assertUnknown("--lab names one that is: demo, nc");
+        assertUnknown("use --lab to select a running lab: demo, nc");
     }
 
     private void assertUnknown(String hint) {
@@ -41,7 +41,7 @@ class LabPathsTest {
                 .isInstanceOfSatisfying(
                         LabException.class,
                         unknown -> assertThat(unknown.code()).isEqualTo(ExitCode.NOT_FOUND))
-                .hasMessageContainingAll("no lab 'ncc' is up", hint);
+                .hasMessageContainingAll("lab 'ncc' is not running", hint);
     }
 
     private LabPaths up(String name) throws IOException {

@@ -36,7 +36,7 @@ class NodeStatusClientTest {
         try (var server = listen(socket)) {
             assertThatThrownBy(() -> new NodeStatusClient(socket).status())
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("no answer");
+                    .hasMessageContaining("no response");
             assertThat(server.isOpen()).isTrue();
         }
     }

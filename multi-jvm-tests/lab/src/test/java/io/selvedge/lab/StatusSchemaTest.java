@@ -58,12 +58,12 @@ class StatusSchemaTest {
                 .isEmpty();
         assertThat(status.table())
                 .contains("edge9  edge   plant-a  100.71.0.19  unknown")
-                .contains("edge2 lan, edge4 dead")
+                .contains("edge2 lan, edge4 down")
                 .contains("edge1 to edge4: dropped by chain FORWARD\n")
                 .contains("edge1: gossip: UDP port 7946 is taken\n")
-                .contains("refused by edge1: 1 bad-signature, 3 rate\n")
+                .contains("messages rejected by edge1: 1 bad-signature, 3 rate\n")
                 .contains("edge1-a  10.244.1.2")
-                .contains("cut: cloud; edge1 edge4");
+                .contains("network cuts: cloud; edge1 edge4");
     }
 
     @Test
@@ -79,7 +79,7 @@ class StatusSchemaTest {
         var nodes = new LinkedHashMap<String, @Nullable NodeStatusReply>();
         nodes.put("edge1", NodeStatusReply.of(JSON.std.mapFrom(healthy)));
         assertThat(new LabStatus("lab", fabric, nodes, new TreeMap<>(), new TreeSet<>(), 0).table())
-                .doesNotContain("refused", "dropped by edge1");
+                .doesNotContain("rejected", "dropped by edge1");
     }
 
     @ParameterizedTest

@@ -305,7 +305,7 @@ final class ClusterStarter implements AutoCloseable {
                 this::deliver,
                 this::lastSeen,
                 diagnostics::answer,
-                changes::heard,
+                changes::recordProgress,
                 writer -> {
                     var answer = new CompletableFuture<List<SignedRecord>>();
                     guardian.tell(new NodeGuardian.GetRecords(writer, answer));

@@ -54,7 +54,7 @@ class InvitationTest {
             var part = GOLDEN.substring(0, end);
             assertThatThrownBy(() -> Invitation.parse(part))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("copy all that 'selvedge invite' printed");
+                    .hasMessageContaining("copy the entire token that 'selvedge invite' printed");
         }
     }
 

@@ -38,7 +38,7 @@ class NodeAnswersTest {
     @Test
     void routesGetWithoutHttpVersionToAuthority() throws IOException {
         assertThat(answer("GET /v1/status"))
-                .startsWith("{\"error\":\"this node holds no authority");
+                .startsWith("{\"error\":\"this node does not run the authority");
         assertThat(answer("GET /v1/status HTTP/1.1")).startsWith("HTTP/1.1 404 ");
     }
 

@@ -74,7 +74,7 @@ class ViciClientTest {
                 .hasMessage("load-conn: bad proposal");
         assertThatThrownBy(() -> client.call("nonsense"))
                 .isInstanceOf(ViciCommandException.class)
-                .hasMessageContaining("knows no such command");
+                .hasMessageContaining("does not support this command");
     }
 
     @Test
@@ -87,7 +87,7 @@ class ViciClientTest {
                 try (var caller = new ViciClient(hung, Duration.ofMillis(100))) {
                     assertThatThrownBy(() -> caller.call("version"))
                             .isInstanceOf(IOException.class)
-                            .hasMessageContaining("no answer within 100 ms");
+                            .hasMessageContaining("no response within 100 ms");
                 }
             }
         }
@@ -119,7 +119,7 @@ class ViciClientTest {
         var one = new ViciPacket(Kind.EVENT, "list-sa", ViciMessage.EMPTY);
         daemon.stream("list-sas", Collections.nCopies(ViciClient.MAX_STREAMED_EVENTS + 1, one));
         assertThatThrownBy(() -> client.stream("list-sas", "list-sa", ViciMessage.EMPTY))
-                .hasMessageContaining("does not end");
+                .hasMessageContaining("streamed too many events");
         assertThat(client.call("version").text("version")).isEqualTo("5.9.8");
     }
 
@@ -165,7 +165,7 @@ class ViciClientTest {
         try (var shortTimeoutClient = new ViciClient(socket, Duration.ofMillis(200))) {
             assertThatThrownBy(() -> shortTimeoutClient.call("slow"))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("slow: no answer within 200 ms");
+                    .hasMessageContaining("slow: no response within 200 ms");
             assertThat(shortTimeoutClient.call("slow")).isEqualTo(YES);
         } finally {
             hang.countDown();

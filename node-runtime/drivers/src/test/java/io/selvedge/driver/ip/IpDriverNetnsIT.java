@@ -142,7 +142,7 @@ class IpDriverNetnsIT extends IpContract {
 
             var driver = openDriver();
             var _ = driver.observe();
-            assertThat(driver.findConflict()).contains("another bridge than cni0", "veth1");
+            assertThat(driver.findConflict()).contains("a bridge other than cni0", "veth1");
             assertThat(node.exec("ip link show veth1")).contains("master docker0");
         }
     }

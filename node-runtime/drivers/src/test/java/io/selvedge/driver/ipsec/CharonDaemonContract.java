@@ -367,10 +367,10 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         await().atMost(Duration.ofMinutes(1))
                 .ignoreExceptions() // The daemon may be considered busy at first.
                 .until(watched::ensureRunning);
-        assertThat(messages).singleElement().asString().contains("has stopped answering");
+        assertThat(messages).singleElement().asString().contains("stopped responding");
         killLeftDaemon();
         watched.ensureRunning();
-        assertThat(messages).hasSize(2).last().asString().contains("has ended");
+        assertThat(messages).hasSize(2).last().asString().contains("daemon exited");
     }
 
     @Test
@@ -388,7 +388,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         leftNamespace.ip("link", "delete", "ipsec0");
 
         assertThatThrownBy(after::ensureRunning)
-                .hasMessageContaining("no IKE daemon at /no/charon");
+                .hasMessageContaining("IKE daemon not found at /no/charon");
         assertThat(leftCharon.process()).isEqualTo(process);
     }
 
@@ -402,7 +402,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
         assertThatThrownBy(this::connect)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("ike.key is not the private half");
+                .hasMessageContaining("ike.key does not match the public key");
         assertThat(left.observe()).containsExactly(leftToRight().key());
     }
 
@@ -429,6 +429,6 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
 
         assertThatThrownBy(broken::ensureRunning)
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("ended at once");
+                .hasMessageContaining("exited during startup");
     }
 }

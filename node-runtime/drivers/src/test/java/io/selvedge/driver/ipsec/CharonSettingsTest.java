@@ -21,7 +21,7 @@ class CharonSettingsTest {
     void rejectsUnknownEspBackendAndListsValidValues() {
         assertThat(EspBackend.parse("kernel")).isEqualTo(EspBackend.KERNEL);
         assertThatThrownBy(() -> EspBackend.parse("xfrm"))
-                .hasMessageContaining("write auto, kernel or userspace");
+                .hasMessageContaining("use auto, kernel or userspace");
     }
 
     @Test
@@ -29,7 +29,7 @@ class CharonSettingsTest {
         assertThatThrownBy(() ->
                         CharonSettings.connector(
                                 Path.of("/" + "x".repeat(100)), Path.of("/no/charon")))
-                .hasMessageContaining("shorten data-dir");
+                .hasMessageContaining("use a shorter data-dir");
     }
 
     @Test

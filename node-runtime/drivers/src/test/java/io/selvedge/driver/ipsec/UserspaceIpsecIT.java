@@ -48,7 +48,7 @@ class UserspaceIpsecIT extends CharonDaemonContract {
             assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);
         } else {
             assertThatThrownBy(kernel::ensureRunning)
-                    .hasMessageContaining("esp4 and esp6, or write auto");
+                    .hasMessageContaining("esp4 and esp6, or set ipsec.backend = auto");
             assertThat(kernel.process()).as("the daemon that was already running").isNotNull();
         }
     }
@@ -86,7 +86,11 @@ class UserspaceIpsecIT extends CharonDaemonContract {
         routing.requestCheck();
         routing.repairIfDue(listed, this::esp);
 
-        assertThat(messages).singleElement().asString().endsWith("routes in table 220; put back");
+        assertThat(messages)
+                .singleElement()
+                .asString()
+                .startsWith("restored missing routing state")
+                .endsWith("routes in table 220");
     }
 
     @Test

@@ -91,7 +91,7 @@ class NftScriptTest {
                         new TreeSet<>(),
                         new TreeSet<>());
         assertThatThrownBy(() -> NftScript.replaceTable(planned, List.of()))
-                .hasMessageContaining("is not a device name");
+                .hasMessageContaining("invalid network device name");
     }
 
     private static Collection<FilterElement> elements(List<FilterResource> resources) {

@@ -132,7 +132,7 @@ class TcpRateLimitNetnsIT {
 
     private List<Integer> limitedNodes() {
         var set =
-                cloudNode.exec("nft list set inet selvedge paced" + (fabric.contains(":") ? 6 : 4));
+                cloudNode.exec("nft list set inet selvedge tcp_limited" + (fabric.contains(":") ? 6 : 4));
         return Stream.of(EDGE, OTHER, AUTHORITY)
                 .filter(node -> set.contains(fabric + node))
                 .toList();

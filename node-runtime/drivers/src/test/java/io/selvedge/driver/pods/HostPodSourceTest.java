@@ -112,7 +112,7 @@ class HostPodSourceTest {
         assertThat(read())
                 .isEqualTo(
                         new PodSource.Snapshot(
-                                "CNI's results", List.of(tillPod(Map.of(), Readiness.UNKNOWN))));
+                                "the CNI result cache", List.of(tillPod(Map.of(), Readiness.UNKNOWN))));
     }
 
     @Test

@@ -71,7 +71,7 @@ public final class ChangeLog {
      * @param pendingId the ID of the change that the authority is applying
      * @param deliveredId the ID of the last change that the authority applied completely
      */
-    public synchronized void heard(@Nullable String pendingId, @Nullable String deliveredId) {
+    public synchronized void recordProgress(@Nullable String pendingId, @Nullable String deliveredId) {
         var view = latest;
         var last = changes.peekLast();
         if (pendingId != null && view != null && (last == null || !last.id().equals(pendingId))) {

@@ -24,7 +24,7 @@ class DurationArgumentTest {
     @ParameterizedTest
     @ValueSource(strings = {"soon", "0m", "", "10", "-1h", "99999999999999999999d"})
     void rejectsInvalidDurationWithExamples(String invalid) {
-        assertThatThrownBy(() -> DurationArgument.parse(invalid)).hasMessageContaining("write 30m");
+        assertThatThrownBy(() -> DurationArgument.parse(invalid)).hasMessageContaining("use a value such as 30m");
     }
 
     @ParameterizedTest
@@ -37,6 +37,6 @@ class DurationArgumentTest {
     void rejectsInvalidTimeout() {
         assertThatThrownBy(() -> TIMEOUT_CONVERTER.convert("a while"))
                 .isInstanceOf(TypeConversionException.class)
-                .hasMessageContaining("'a while' is no length of time");
+                .hasMessageContaining("'a while' is not a valid duration");
     }
 }

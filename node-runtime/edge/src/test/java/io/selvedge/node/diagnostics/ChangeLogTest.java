@@ -18,12 +18,12 @@ class ChangeLogTest {
     void attributesViewUpdatesWithinWindowToChange() {
         var first = fabric.view();
         log.updateView(first);
-        log.heard("one", null);
-        log.heard("one", "one");
-        log.heard("two", "one");
+        log.recordProgress("one", null);
+        log.recordProgress("one", "one");
+        log.recordProgress("two", "one");
         fabric.setCommunityMembers(1, 2);
         log.updateView(fabric.view());
-        log.heard("two", "two");
+        log.recordProgress("two", "two");
         now.addAndGet(ChangeLog.SETTLE_TIME.toNanos() - 1);
         fabric.setCommunityMembers(1);
         var lastViewOfChange = fabric.view();
@@ -48,21 +48,21 @@ class ChangeLogTest {
     void findsLatestChangeByIdPrefix() {
         log.updateView(fabric.view());
         for (var id : new String[] {"a1", "b2", "a1"}) {
-            log.heard(id, null);
+            log.recordProgress(id, null);
         }
         assertThat(ChangeLog.find(log.changes(), "a")).isEqualTo(2);
         assertThat(ChangeLog.find(log.changes(), "b2")).isEqualTo(1);
         assertThat(ChangeLog.find(log.changes(), "c")).isNegative();
         assertThat(ChangeLog.notFoundMessage(log.changes(), "c")).contains("'c'", "a1, b2, a1");
         assertThat(ChangeLog.notFoundMessage(List.of(), "c"))
-                .contains("ask the cloud node that reads the manifests");
+                .contains("run the command on the cloud node that reads the manifests");
     }
 
     @Test
     void keepsOnlyMostRecentChanges() {
         log.updateView(fabric.view());
         for (int i = 0; i <= ChangeLog.MAX_CHANGES; i++) {
-            log.heard("change" + i, null);
+            log.recordProgress("change" + i, null);
         }
         assertThat(log.changes()).hasSize(ChangeLog.MAX_CHANGES);
         assertThat(log.changes().getFirst().id()).isEqualTo("change1");

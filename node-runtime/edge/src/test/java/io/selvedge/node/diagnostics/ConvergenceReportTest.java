@@ -48,7 +48,7 @@ class ConvergenceReportTest {
         addHealthyNode(2, arrival(2, before, 1, 2L), arrival(2, two, 230, 240L));
         var body = report(1);
         assertThat(body.at("/change/at").textValue()).isEqualTo("2026-11-22T10:01:40Z");
-        assertThat(body.at("/change/carrying").intValue()).isEqualTo(3);
+        assertThat(body.at("/change/healthy").intValue()).isEqualTo(3);
         assertThat(body.at("/nodes").findValues("toHealthySeconds"))
                 .as("node2 received both changes at once")
                 .extracting(JsonNode::doubleValue)
@@ -64,19 +64,19 @@ class ConvergenceReportTest {
         addNode(1, true, "healthy", null, arrival(1, two, 201, 202L));
         addNode(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
         addNode(3, false, "healthy", null, arrival(3, one, 101, 102L));
-        addNode(4, false, "unknown", "node4 does not answer");
+        addNode(4, false, "unknown", "node4 is not responding");
         var body = report();
         assertThat(body.at("/change/id").textValue()).isEqualTo("two");
         assertThat(body.at("/change/nodes").intValue()).isEqualTo(5);
-        assertThat(body.at("/change/carrying").intValue()).isEqualTo(2);
+        assertThat(body.at("/change/healthy").intValue()).isEqualTo(2);
         assertThat(lines(body))
                 .containsExactly(
-                        "node2 held wants two carries one since 2026-11-22T10:03:30Z: degraded here",
-                        "node3 behind wants two carries one since 2026-11-22T10:03:20Z: it has yet"
-                                + " to hear of it, or to do it",
-                        "node4 unknown wants two carries null since 2026-11-22T10:00:07Z: node4"
-                                + " does not answer");
-        assertThat(body.at("/sites/1/silent").intValue()).isOne();
+                        "node2 synced desired two applied one since 2026-11-22T10:03:30Z: degraded here",
+                        "node3 outdated desired two applied one since 2026-11-22T10:03:20Z: the"
+                                + " node has not received or applied the change yet",
+                        "node4 unknown desired two applied null since 2026-11-22T10:00:07Z: node4"
+                                + " is not responding");
+        assertThat(body.at("/sites/1/unresponsive").intValue()).isOne();
     }
 
     /**
@@ -135,8 +135,8 @@ class ConvergenceReportTest {
         addNode(2, false, "healthy", null, arrival(2, one, 101, 102L));
         var body = json(new ConvergenceReport(two, List.of(), nodes, now()).ofAll());
         assertThat(body.get("change").isNull()).isTrue();
-        assertThat(body.at("/sites/0/carrying").intValue()).isOne();
-        assertThat(lines(body)).singleElement().asString().startsWith("node2 behind wants null");
+        assertThat(body.at("/sites/0/healthy").intValue()).isOne();
+        assertThat(lines(body)).singleElement().asString().startsWith("node2 outdated desired null");
     }
 
     @Test
@@ -212,12 +212,12 @@ class ConvergenceReportTest {
         var lines = new ArrayList<String>();
         for (var node : body.get("nodes")) {
             lines.add(
-                    "%s %s wants %s carries %s since %s: %s"
+                    "%s %s desired %s applied %s since %s: %s"
                             .formatted(
                                     node.get("node").asText(),
                                     node.get("state").asText(),
                                     node.get("desired").asText(),
-                                    node.get("healthy").asText(),
+                                    node.get("applied").asText(),
                                     node.get("since").asText(),
                                     node.get("why").asText()));
         }

@@ -58,9 +58,9 @@ class DiagnosticsServiceTest {
         assertThat(response.at("/status").intValue()).isEqualTo(200);
         var body = response.get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
-        assertThat(body.at("/ways/0/from").textValue()).isEqualTo("node1");
-        assertThat(body.at("/ways/1/from").textValue()).isEqualTo("node2");
-        assertThat(body.at("/ways/1/links/0/link").textValue()).isEqualTo("grant");
+        assertThat(body.at("/paths/0/from").textValue()).isEqualTo("node1");
+        assertThat(body.at("/paths/1/from").textValue()).isEqualTo("node2");
+        assertThat(body.at("/paths/1/links/0/link").textValue()).isEqualTo("grant");
         assertThat(body.get("broken").isNull()).isTrue();
         assertThat(echoRequests)
                 .as("one echo request each to the probe pod and to the named pod")
@@ -82,8 +82,10 @@ class DiagnosticsServiceTest {
                                                     endpoints.getLast())))
                             .get("body");
             assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
-            assertThat(body.at("/broken/says").textValue())
-                    .isEqualTo("10.244.2.9 answers none, and node2 does: it is that pod");
+            assertThat(body.at("/broken/message").textValue())
+                    .isEqualTo(
+                            "the pod 10.244.2.9 does not answer pings, although its node node2"
+                                    + " does: the problem is in that pod");
         }
         assertThat(brokenLink(cloud).isNull()).as("the path between the nodes is healthy").isTrue();
     }
@@ -93,9 +95,9 @@ class DiagnosticsServiceTest {
         running.remove(fabric.address(2));
         var body = parse(cloud.answer(List.of("explain", "node1", "node2"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
-        assertThat(body.at("/ways/0/links")).isNotEmpty();
-        assertThat(body.at("/ways/1/problem").textValue()).startsWith("node2 does not answer");
-        assertThat(body.at("/ways/1/links"))
+        assertThat(body.at("/paths/0/links")).isNotEmpty();
+        assertThat(body.at("/paths/1/problem").textValue()).startsWith("node2 is not responding");
+        assertThat(body.at("/paths/1/links"))
                 .as("the checks that can be derived from the records")
                 .hasSize(2);
     }
@@ -108,15 +110,15 @@ class DiagnosticsServiceTest {
         assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
         assertThat(checks.findValuesAsText("node")).containsExactly("node0");
         assertThat(checks.get("pending")).hasSize(3);
-        assertThat(parse(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
+        assertThat(parse(cloud.answer(List.of("checks", "2000"))).at("/body/pending"))
                 .hasToString("[\"node1\"]");
 
         var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
-        assertThat(body.get("pending")).hasToString("[\"an echo\",\"node1\"]");
-        assertThat(body.at("/ways/0/links").findValuesAsText("link"))
+        assertThat(body.get("pending")).hasToString("[\"node1\",\"the echo reply\"]");
+        assertThat(body.at("/paths/0/links").findValuesAsText("link"))
                 .containsExactly("grant", "community");
-        assertThat(body.at("/ways/0/problem").textValue()).isEqualTo("node1 has yet to answer");
+        assertThat(body.at("/paths/0/problem").textValue()).isEqualTo("node1 has not responded yet");
         assertThat(parse(cloud.answer(List.of("checks", "10000"))).get("status"))
                 .hasToString("400");
     }
@@ -126,22 +128,22 @@ class DiagnosticsServiceTest {
     void reportsPendingEchoAsUnknown() throws IOException {
         markApplied(1);
         var query = List.of("explain", "node1", "node2");
-        assertThat(parse(cloud.answer(query)).at("/body/ways/0/links").findValuesAsText("state"))
+        assertThat(parse(cloud.answer(query)).at("/body/paths/0/links").findValuesAsText("state"))
                 .endsWith("ok");
         echoCompletion = new CompletableFuture<>();
         var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
         echoCompletion.complete(true);
-        assertThat(body.get("pending")).hasToString("[\"an echo\"]");
-        assertThat(body.at("/ways/0/links").findValuesAsText("state")).endsWith("unknown");
+        assertThat(body.get("pending")).hasToString("[\"the echo reply\"]");
+        assertThat(body.at("/paths/0/links").findValuesAsText("state")).endsWith("unknown");
     }
 
     @Test
     void edgeMayQueryOnlyItsOwnPaths() throws IOException {
         var own = parse(edge1.answer(List.of("explain", "node1", "node2"))).get("body");
-        assertThat(own.at("/ways/0/links")).isNotEmpty();
-        assertThat(own.at("/ways/1/links")).isNotEmpty();
+        assertThat(own.at("/paths/0/links")).isNotEmpty();
+        assertThat(own.at("/paths/1/links")).isNotEmpty();
         var others = parse(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
-        assertThat(others.at("/ways/0/problem").textValue()).contains("cloud nodes alone");
+        assertThat(others.at("/paths/0/problem").textValue()).contains("only accepts this query from cloud nodes");
         assertThat(edge2.answerRemote(fabric.address(1), "way " + SmallFabric.subject(3)))
                 .isEmpty();
         assertThat(edge2.answerRemote(fabric.address(0), "way " + SmallFabric.subject(3)))
@@ -175,15 +177,15 @@ class DiagnosticsServiceTest {
     @Test
     void prefersPendingDiagnosisOverOtherEndsGuess() throws IOException {
         echoes = LOST;
-        reportBrokenLink(1, "path", "none for 3 s", "nothing answers at node2");
-        var pendingHint = "the reason is being looked for: ask again in some seconds";
+        reportBrokenLink(1, "path", "none for 3 s", "no response from node2");
+        var pendingHint = "the cause is still being diagnosed: try again in a few seconds";
         reportBrokenLink(2, "path", "none for 3 s", pendingHint);
         assertThat(brokenLink(cloud).get("fix").textValue()).isEqualTo(pendingHint);
     }
 
     @Test
     void prefersFreshEchoOverEarlierProbeResults() throws IOException {
-        reportBrokenLink(2, "probes", "not answered for 34 s", "wait");
+        reportBrokenLink(2, "probes", "no probe answered for 34 s", "wait");
         assertThat(brokenLink(cloud).isNull()).as("packets pass again").isTrue();
         reportBrokenLink(2, "filter", "TCP is dropped by chain X", "");
         assertThat(brokenLink(cloud).isNull()).as("pings pass, but TCP does not").isFalse();
@@ -194,7 +196,7 @@ class DiagnosticsServiceTest {
             var brokenLink = brokenLink(service);
             assertThat(brokenLink.get("link").textValue()).isEqualTo("probes");
             assertThat(brokenLink.get("message").textValue())
-                    .startsWith("no packet is answered just now");
+                    .startsWith("test packets are not being answered now");
         }
     }
 
@@ -216,7 +218,7 @@ class DiagnosticsServiceTest {
                 (from, query) ->
                         query.startsWith("way")
                                 ? """
-                                {"links":[{"link":"%s","state":"broken","message":"%s","records":[],"fix":"%s"}]}
+                                {"links":[{"link":"%s","state":"failed","message":"%s","records":[],"fix":"%s"}]}
                                 """
                                         .formatted(link, message, fix)
                                 : original.apply(from, query));
@@ -226,9 +228,9 @@ class DiagnosticsServiceTest {
     void distinguishesRevokedNodeFromMisspelledName() throws IOException {
         assertThat(problem(cloud, "edge5")).isEqualTo("revoked");
         assertThat(problem(cloud, "ndoe2"))
-                .isEqualTo("no node is called 'ndoe2'; did you mean node2?");
-        assertThat(problem(cloud, "elsewhere")).endsWith("see 'selvedge nodes'");
-        assertThat(problem(edge1, "edge5")).contains("a cloud node knows all");
+                .isEqualTo("node 'ndoe2' not found; did you mean node2?");
+        assertThat(problem(cloud, "elsewhere")).endsWith("run 'selvedge nodes' to list the nodes");
+        assertThat(problem(edge1, "edge5")).contains("a cloud node, which knows all nodes");
     }
 
     private static String problem(DiagnosticsService service, String name) throws IOException {
@@ -278,8 +280,8 @@ class DiagnosticsServiceTest {
         assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/nodes")).hasSize(4);
         assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
-        assertThat(body.at("/nodes/3/problem").textValue()).contains("does not answer");
-        assertThat(body.at("/nodes/1/silent"))
+        assertThat(body.at("/nodes/3/problem").textValue()).contains("is not responding");
+        assertThat(body.at("/nodes/1/unresponsive"))
                 .as("tunnels that have not been probed are not reported as healthy")
                 .hasToString("[\"node0\",\"node2\",\"node3\"]");
         assertThat(body.at("/communities"))
@@ -300,7 +302,7 @@ class DiagnosticsServiceTest {
                         _ -> Optional.empty(),
                         List::of);
         assertThat(parse(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
-                .hasToString("\"node1 cannot be asked: it is starting\"");
+                .hasToString("\"node1 cannot be queried: it is starting\"");
     }
 
     @Test
@@ -315,8 +317,8 @@ class DiagnosticsServiceTest {
     @Test
     void tracksChangeOnAffectedNodes() throws IOException {
         changes.updateView(fabric.view());
-        changes.heard("earlier", "earlier");
-        changes.heard("5e1f0c3a", "earlier");
+        changes.recordProgress("earlier", "earlier");
+        changes.recordProgress("5e1f0c3a", "earlier");
         fabric.setCommunityMembers(1, 2);
         changes.updateView(fabric.view());
         for (var node : List.of(0, 1)) {

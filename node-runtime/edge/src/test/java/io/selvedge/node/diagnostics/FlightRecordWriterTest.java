@@ -63,17 +63,17 @@ class FlightRecordWriterTest {
                     }
                 };
 
-        await().until(newest, text -> text.contains("edge2 could not be asked yet"));
+        await().until(newest, text -> text.contains("edge2 are missing because it could not be queried yet"));
         answer.set("2500 path: \u001b[2Jnone\nno line of a flight");
         var text = await().until(newest, content -> content.contains("path:"));
 
         assertThat(text)
                 .containsSubsequence(
-                        "edge1  probes: carries",
+                        "edge1  probes: healthy",
                         "edge2  path:  [2Jnone",
-                        "edge1  probes: dead",
+                        "edge1  probes: down",
                         "try 999")
-                .doesNotContain("try 500", "no line", "asked yet");
+                .doesNotContain("try 500", "no line", "queried yet");
         assertThat(directory.toFile().list()).hasSize(FlightRecordWriter.FILES_MAX);
     }
 

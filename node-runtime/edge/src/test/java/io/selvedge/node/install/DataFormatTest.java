@@ -19,7 +19,7 @@ class DataFormatTest {
     void rejectsNewerFormatAndLeavesFileUnchanged() throws IOException {
         var file = Files.writeString(directory.resolve("format"), (DataFormat.CURRENT + 1) + "\n");
         assertThatThrownBy(() -> DataFormat.requireSupported(directory))
-                .hasMessageContaining("run the one that wrote it");
+                .hasMessageContaining("run the release that wrote the directory");
         assertThat(file).hasContent(Integer.toString(DataFormat.CURRENT + 1));
     }
 

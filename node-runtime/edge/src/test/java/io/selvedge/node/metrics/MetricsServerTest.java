@@ -67,18 +67,18 @@ class MetricsServerTest {
     @Test
     void isReadyOnlyWhenHealthy() throws IOException, InterruptedException {
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
-        assertThat(get("/readyz").body()).startsWith("unknown\n").contains("not brought to a plan");
+        assertThat(get("/readyz").body()).startsWith("unknown\n").contains("no plan has been applied");
         statusRegistry.publish(
                 new StatusRegistry.HostState(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
         setTunnelHealth(new PeerHealth("edge2", Health.HEALTHY, 1, null));
-        assertThat(get("/readyz").body()).isEqualTo("carries\n");
+        assertThat(get("/readyz").body()).isEqualTo("healthy\n");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
         setTunnelHealth(new PeerHealth("edge2", Health.DOWN, 1, new Fault(Step.ROUTE, "no route")));
         statusRegistry.faults().raise("ipsec", "its daemon does not start");
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
                 .isEqualTo(
-                        "dead\nipsec: its daemon does not start\ntunnel to edge2: dead, no route\n");
+                        "down\nipsec: its daemon does not start\ntunnel to edge2: down, no route\n");
     }
 
     @Test

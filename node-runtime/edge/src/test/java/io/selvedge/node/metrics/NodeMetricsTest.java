@@ -116,7 +116,7 @@ class NodeMetricsTest {
                 .isOne();
         assertThat(scraped.family(Metric.TUNNEL_UP).samples()).hasSize(TUNNELS);
         assertThat(scraped.family(Metric.TUNNEL_UP).value("peer=\"edge0\"")).isZero();
-        assertThat(scraped.family(Metric.PROBES_TOTAL).value("of=\"path\",result=\"lost\""))
+        assertThat(scraped.family(Metric.PROBES_TOTAL).value("kind=\"path\",result=\"lost\""))
                 .isOne();
         assertThat(scraped.family(Metric.FILTER_DROPPED_BYTES_TOTAL).value("reason=\"pair\""))
                 .isEqualTo(180);

@@ -137,7 +137,7 @@ class PathsActorTest {
         assertThat(directRoutes()).isEmpty();
         assertThat(hasChildSa(direct)).isTrue();
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
-                .contains("silent");
+                .contains("does not respond to probes");
         assertThat(inputs).containsOnlyOnce(new NodeInput.FellBackToRelay(SmallFabric.subject(2)));
     }
 

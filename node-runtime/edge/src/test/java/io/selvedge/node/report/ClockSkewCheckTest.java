@@ -20,7 +20,7 @@ class ClockSkewCheckTest {
     void detectsClockResetTo1970WithoutCloud() {
         assertThat(check.fault(Instant.EPOCH, 1_000))
                 .startsWith(
-                        "this machine's clock said 1970-01-01T00:00:00Z when the fabric's time was 2026-03-01T12:00:00Z");
+                        "this host's clock showed 1970-01-01T00:00:00Z when the fabric's time was about 2026-03-01T12:00:00Z");
         assertThat(check.fault(NOON.plusSeconds(60), 61_000))
                 .as("after the clock is corrected")
                 .isNull();
@@ -31,7 +31,7 @@ class ClockSkewCheckTest {
         assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000)).isNull();
         check.onCloudTime(hlc(NOON), 1_000);
         assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000))
-                .contains("said 2026-03-01T13:00:00Z when");
+                .contains("showed 2026-03-01T13:00:00Z when");
         check.onCloudTime(hlc(NOON.plus(ONE_HOUR)), 2_000);
         assertThat(check.fault(NOON.plus(ONE_HOUR), 2_000)).isNull();
     }

@@ -40,7 +40,7 @@ class ReportQueueTest {
     void aggregatesManyRejectionsIntoFewReports() {
         var rejections = new RejectionCounter();
         for (int i = 0; i < 1_000; i++) {
-            rejections.count("10.0.0." + i % 50, "its signature does not hold");
+            rejections.count("10.0.0." + i % 50, "the signature is invalid");
         }
         var reports = rejections.take();
         assertThat(reports).hasSize(33);

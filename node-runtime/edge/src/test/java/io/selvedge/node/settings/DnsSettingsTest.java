@@ -60,13 +60,13 @@ class DnsSettingsTest {
             delimiter = '|',
             textBlock =
 """
-addresses = ["127.0.0.1"]                                       | dns.addresses: no pod can ask at 127.0.0.1
-domain = "a..b"                                                 | dns.domain: 'a..b' is no name
-domain = global                                                 | dns.domain: 'global.' cannot be
+addresses = ["127.0.0.1"]                                       | dns.addresses: pods cannot send DNS queries to 127.0.0.1
+domain = "a..b"                                                 | dns.domain: invalid domain name 'a..b'
+domain = global                                                 | dns.domain: invalid cluster domain 'global.'
 ttl = 2h                                                        | dns.ttl must be from 0 to 3600
-forwards = [{ zone = corp, to = [] }]                           | dns.forwards: name corp. once
+forwards = [{ zone = corp, to = [] }]                           | dns.forwards: the zone corp. must be listed only once
 forwards = [{ zone = corp, to = [dns.corp] }]                   | dns.forwards: 'dns.corp' is not an IP address
-forwards = [{ zone = svc.cluster.local, to = ["10.0.0.1"] }]    | dns.forwards: this node answers for
+forwards = [{ zone = svc.cluster.local, to = ["10.0.0.1"] }]    | dns.forwards: the zone svc.cluster.local. cannot be forwarded
 global.port = 70000                                             | dns.global.port must be from 0 to 65535
 """)
     void reportsInvalidSetting(String setting, String expectedMessage) {

@@ -59,7 +59,7 @@ class NodeSettingsTest {
         assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.metrics.port = -1"))
                 .hasMessageContaining("selvedge.node.metrics.port must be a port from 1 to 65535");
         assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.reconcile.interval = 0s"))
-                .hasMessageContaining("selvedge.node.reconcile.interval must be above zero");
+                .hasMessageContaining("selvedge.node.reconcile.interval must be greater than zero");
         assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.reconcile.backoff-min = 1m"))
                 .hasMessageContaining("reconcile.backoff-min must be at most backoff-max");
         assertThatThrownBy(() -> load("selvedge.node { name = "))

@@ -32,7 +32,7 @@ class ConfigFaultsTest {
         var fabric = new SmallFabric("fd71::/64", 1);
         var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
         configFaults.checkAddress(fabric.view(), planWithoutIpv6);
-        assertThat(faults.active().get("address")).contains("no IPv6", "disable_ipv6=0");
+        assertThat(faults.active().get("address")).contains("IPv6 is disabled", "disable_ipv6=0");
         configFaults.checkAddress(fabric.view(), fabric.plan(1));
         assertThat(faults.active()).isEmpty();
     }

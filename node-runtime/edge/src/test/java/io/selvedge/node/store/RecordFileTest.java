@@ -273,7 +273,7 @@ class RecordFileTest {
         try (var first = RecordFile.open(directory, random(), this::verify)) {
             assertThatIOException()
                     .isThrownBy(() -> RecordFile.open(directory, random(), this::verify))
-                    .withMessageContaining("another process uses");
+                    .withMessageContaining("is in use by another process");
             first.append(RECORDS);
         }
         try (var again = RecordFile.open(directory, random(), this::verify)) {

@@ -29,7 +29,7 @@ class SequenceFileTest {
     @Test
     void rejectsCorruptFileWithRecoveryHint() throws IOException {
         Files.writeString(directory.resolve("sequence"), "x");
-        assertThatThrownBy(this::open).hasMessageContaining("write one above");
+        assertThatThrownBy(this::open).hasMessageContaining("write a version to it that is higher");
     }
 
     private SequenceFile open() throws IOException {

@@ -441,7 +441,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         var kubeProxyTable = host.node.exec("nft list table ip kube-proxy");
         syncAll(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
 
-        assertThat(table.conflictingProxy()).contains("table kube-proxy", "Selvedge answers first");
+        assertThat(table.conflictingProxy()).contains("table kube-proxy", "Selvedge's rules take precedence");
         assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
         assertThat(calls(host.pod, "10.96.0.6", 80, 1))
                 .containsOnlyKeys("10.244.2.11 sees 10.244.1.10");
