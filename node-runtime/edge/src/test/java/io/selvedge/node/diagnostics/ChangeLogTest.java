@@ -55,7 +55,7 @@ class ChangeLogTest {
         assertThat(ChangeLog.find(log.changes(), "c")).isNegative();
         assertThat(ChangeLog.notFoundMessage(log.changes(), "c")).contains("'c'", "a1, b2, a1");
         assertThat(ChangeLog.notFoundMessage(List.of(), "c"))
-                .contains("ask the cloud node that reads the manifests");
+                .contains("run the command on the cloud node that reads the manifests");
     }
 
     @Test
