@@ -86,8 +86,8 @@ class ExplainerTest {
     void listsMembershipsWhenNoCommunityIsShared() {
         var broken = rootCause(explain("node3")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.COMMUNITY);
-        assertThat(broken.message()).contains("node1 is in line, node3 in office");
-        assertThat(broken.fix()).contains("members of one Community");
+        assertThat(broken.message()).contains("node1 is in line and node3 is in office");
+        assertThat(broken.fix()).contains("both nodes in the same Community");
     }
 
     @ParameterizedTest
@@ -105,21 +105,21 @@ class ExplainerTest {
     void reportsMissingGrantForUnknownNode() {
         var broken = rootCause(explain("edge9")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.GRANT);
-        assertThat(broken.message()).contains("holds no grant of edge9");
+        assertThat(broken.message()).contains("has no grant for edge9");
     }
 
     @Test
     void reachesCloudNodeWithoutCommunity() {
         assertThat(rootCause(explain("node0"))).isEmpty();
         assertThat(check(explain("node0"), Link.COMMUNITY).message())
-                .isEqualTo("every node with the cloud");
+                .isEqualTo("cloud access is allowed by default");
     }
 
     @Test
     void checksConnectorTunnelForRelayedPeer() {
         path("node2", PeerPath.State.UP, PathType.RELAY);
         var explanation = explain("node2");
-        assertThat(check(explanation, Link.PATH).message()).contains("by the relay node0");
+        assertThat(check(explanation, Link.PATH).message()).contains("relayed through node0");
         assertThat(check(explanation, Link.IKE).message()).endsWith("with node0");
         assertThat(check(explanation, Link.ROUTE).message()).contains("dev ipsec0");
     }
@@ -134,17 +134,17 @@ class ExplainerTest {
                 .satisfies(each -> {
                     assertThat(each.link()).isEqualTo(Link.PATH);
                     assertThat(each.message())
-                            .contains("by the relay node0 for 60 s", "chain X drops IKE");
+                            .contains("relayed through node0 for 60 s", "chain X drops IKE");
                 });
     }
 
     @Test
     void failsPathCheckWithoutTunnel() {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
-        health("node2", Health.DOWN, new Fault(Step.TUNNEL, "nothing answers at 10.99.2.2"));
+        health("node2", Health.DOWN, new Fault(Step.TUNNEL, "no reply from 10.99.2.2"));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Link.PATH);
-        assertThat(broken.fix()).isEqualTo("nothing answers at 10.99.2.2");
+        assertThat(broken.fix()).isEqualTo("no reply from 10.99.2.2");
     }
 
     /**
@@ -180,11 +180,11 @@ class ExplainerTest {
     void reportsTimeSinceLastReplyWhenPeerIsDown() {
         health("node2", Health.DOWN, null);
         assertThat(check(explain("node2"), Link.PROBES).message())
-                .isEqualTo("not answered for 3 s");
+                .isEqualTo("no probe answered for 3 s");
     }
 
     @ParameterizedTest
-    @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "BEYOND, PROBES"})
+    @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "REMOTE, PROBES"})
     void attributesPacketDropToMatchingCheck(Step step, Link link) {
         health("node2", Health.DOWN, new Fault(step, "dropped by chain X"));
         var broken = rootCause(explain("node2")).orElseThrow();
@@ -195,11 +195,11 @@ class ExplainerTest {
     @ParameterizedTest
     @CsvSource({"filter, FILTER", "routes, ROUTE", "ipsec-direct, IKE"})
     void nodeFaultDegradesCheckOfHealthyTunnel(String component, Link link) {
-        faults.put(component, "nft: no room");
+        faults.put(component, "nft: no space");
         var explanation = explain("node2");
         assertThat(rootCause(explanation)).isEmpty();
         assertThat(check(explanation, link).state()).isEqualTo(State.DEGRADED);
-        assertThat(check(explanation, link).message()).contains("no room");
+        assertThat(check(explanation, link).message()).contains("no space");
     }
 
     @Test
@@ -216,7 +216,7 @@ class ExplainerTest {
     void rejectsLocalNodeAsTarget() {
         assertThatThrownBy(() -> explain("node1"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("node1 itself");
+                .hasMessageContaining("refers to the local node node1");
     }
 
     private Explanation explain(String target) {

@@ -26,7 +26,7 @@ class BoundedFileTest {
 
         assertThat(BoundedFile.read(writer.get(), SIZE)).hasSize(SIZE);
         assertThatThrownBy(() -> BoundedFile.read(file, SIZE - 1))
-                .hasMessageContaining("is longer than");
+                .hasMessageContaining("exceeds the limit of");
     }
 
     private static Path grow(Path file) throws IOException {

@@ -76,7 +76,7 @@ class SecretFileTest {
     @Test
     void rejectsEndlessFile() {
         assertThatThrownBy(() -> SecretFile.text(Path.of("/dev/zero")))
-                .hasMessageContaining("/dev/zero is longer than 65536 bytes");
+                .hasMessageContaining("/dev/zero exceeds the limit of 65536 bytes");
     }
 
     private void write(String text) throws IOException {

@@ -77,9 +77,9 @@ class ArterySenderParserTest {
     @Test
     void rejectsInvalidFrame() {
         assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(65)))
-                .hasMessage("no frame has 65 bytes");
+                .hasMessage("invalid Artery frame length: 65 bytes");
         assertThatThrownBy(() -> new ArterySenderParser(64).read(frame(3)))
-                .hasMessageContaining("cannot be read");
+                .hasMessageContaining("failed to parse the sender");
     }
 
     @Test
@@ -91,7 +91,7 @@ class ArterySenderParserTest {
             assertThat(senders.read(bytes.slice(i, 1))).isEmpty();
         }
         assertThatThrownBy(() -> senders.read(bytes.slice(last, 1)))
-                .hasMessageContaining("cannot be read");
+                .hasMessageContaining("failed to parse the sender");
     }
 
     private static ByteBuffer frame(int size) {

@@ -104,7 +104,7 @@ class ClusterConfigTest {
             assertThat(edge.dataCenter()).isEqualTo("plant-a");
             assertThat(edge.isCloud()).isFalse();
             assertThatThrownBy(() -> ClusterSettings.of(grant(Role.EDGE, "cloud"), 2551, stores))
-                    .hasMessageContaining("name the site otherwise");
+                    .hasMessageContaining("choose a different site name");
         }
     }
 

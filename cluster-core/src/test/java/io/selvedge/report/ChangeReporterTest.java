@@ -73,9 +73,9 @@ class ChangeReporterTest {
     void reportsMissingAndNewTunnelsAsPlanned() {
         reporter.planned(plan);
         assertThat(observe(PeerPath.PathType.NONE))
-                .isEqualTo("PLANNED NONE as found: nothing carries");
+                .isEqualTo("PLANNED NONE as found: no path is healthy");
         assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
-        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("RELAYED RELAY the relay carries");
+        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("RELAYED RELAY the relayed path is healthy");
         reporter.planned(plan(Map.of()));
         assertThat(stages(reporter.planned(plan))).contains(Stage.PLANNED);
     }
@@ -84,21 +84,21 @@ class ChangeReporterTest {
     void reportsEachStageOfTunnelLifecycle() {
         reporter.planned(plan);
         assertThat(observe(PeerPath.PathType.RELAY))
-                .isEqualTo("RELAYED RELAY as found: the relay carries");
+                .isEqualTo("RELAYED RELAY as found: the relayed path is healthy");
         assertThat(observe(PeerPath.PathType.RELAY)).isEmpty();
         assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2")))
-                .isEqualTo("ESTABLISHED DIRECT the tunnel's own path carries");
+                .isEqualTo("ESTABLISHED DIRECT the direct path is healthy");
         assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).isEmpty();
         assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"), up(2, "10.99.2.2")))
-                .isEqualTo("REKEYED DIRECT new keys");
+                .isEqualTo("REKEYED DIRECT rekeyed");
         assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).isEmpty();
         assertThat(observe(PeerPath.PathType.DIRECT, up(3, "10.99.7.7")))
-                .isEqualTo("MOVED DIRECT from another address");
+                .isEqualTo("MOVED DIRECT the endpoint address changed");
         assertThat(observe(PeerPath.PathType.LAN, up(3, "10.99.7.7")))
-                .isEqualTo("MOVED LAN by another path");
+                .isEqualTo("MOVED LAN the path changed");
         assertThat(observe(PeerPath.PathType.RELAY))
-                .isEqualTo("RELAYED RELAY the direct path was left");
-        assertThat(observe(PeerPath.PathType.NONE)).isEqualTo("LOST NONE nothing carries");
+                .isEqualTo("RELAYED RELAY fell back from the direct path");
+        assertThat(observe(PeerPath.PathType.NONE)).isEqualTo("LOST NONE no path is healthy");
         assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
     }
 
@@ -121,7 +121,7 @@ class ChangeReporterTest {
         reporter.verifiedRelays(Map.of(Fabrics.subject(2), -9L));
         assertThat(observe(PeerPath.PathType.RELAY)).isEmpty();
         peerDown = true;
-        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("LOST NONE nothing carries");
+        assertThat(observe(PeerPath.PathType.RELAY)).isEqualTo("LOST NONE no path is healthy");
         peerDown = false;
         verifyRelay();
         assertThat(observe(PeerPath.PathType.RELAY)).startsWith("RELAYED");
@@ -152,7 +152,7 @@ class ChangeReporterTest {
         assertThat(reporter.onEpoch(1)).isEmpty();
 
         assertThat(format((Report.Tunnel) reporter.onEpoch(2).getLast()))
-                .isEqualTo("RELAYED RELAY as found: the relay carries");
+                .isEqualTo("RELAYED RELAY as found: the relayed path is healthy");
         reporter.planned(plan(Map.of()));
         assertThat(inventoryLacks(reporter.onEpoch(3), 2)).isTrue();
     }

@@ -69,11 +69,11 @@ class LineServerTest {
     void rejectsOversizedOrNonUtf8Line() throws IOException {
         try (var client = connect()) {
             client.write(UTF_8.encode("x".repeat(LineServer.LINE_MAX + 1)));
-            assertThat(read(client)).contains("\"error\"", "longer than 16384 bytes");
+            assertThat(read(client)).contains("\"error\"", "exceeds 16384 bytes");
         }
         try (var client = connect()) {
             client.write(ByteBuffer.wrap(new byte[] {(byte) 0xff, '\n'}));
-            assertThat(read(client)).contains("\"error\"", "not UTF-8");
+            assertThat(read(client)).contains("\"error\"", "not valid UTF-8");
         }
         assertThat(request("x".repeat(LineServer.LINE_MAX))).hasSize(LineServer.LINE_MAX + 2);
     }
@@ -102,7 +102,7 @@ class LineServerTest {
             assertThatThrownBy(() ->
                             LineServer.open(address.getPort(), LineServer.Handler.of(_ -> "")))
                     .hasMessageContaining("127.0.0.1:" + address.getPort())
-                    .hasMessageContaining("name a free port");
+                    .hasMessageContaining("choose a free port");
         }
     }
 
@@ -204,7 +204,7 @@ class LineServerTest {
                             }
                         });
         var client = new LineClient(path, Duration.ofSeconds(10));
-        assertThatThrownBy(() -> client.request("all")).hasMessageContaining("ask for less");
+        assertThatThrownBy(() -> client.request("all")).hasMessageContaining("request less data");
     }
 
     @Test
@@ -223,7 +223,7 @@ class LineServerTest {
                         });
         assertThatThrownBy(() -> new LineClient(path, SHORT_TIMEOUT).request("status"))
                 .isInstanceOf(SocketTimeoutException.class)
-                .hasMessageContaining("no answer");
+                .hasMessageContaining("no response within");
         end.countDown();
         server.close();
         assertThatThrownBy(() -> request("status")).isInstanceOf(ConnectException.class);
@@ -243,7 +243,7 @@ class LineServerTest {
         assertThatThrownBy(() -> LineServer.open(deep, LineServer.Handler.of(_ -> "")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(deep.toString())
-                .hasMessageContaining("less than 90 bytes");
+                .hasMessageContaining("shorter than 90 bytes");
     }
 
     private String request(String line) throws IOException {

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * files.
  */
 class GoldenBytesTest {
+    /** The names of the golden files that are not named after their payload class. */
+    private static final Map<String, String> FILE_NAMES =
+            Map.of(
+                    "ActiveConnectors", "HeldConnectors",
+                    "NatMapping", "Mapping",
+                    "PeerLatencies", "Links");
+
     private static final RecordSigner SIGNER = TestKeys.signer(1);
 
     static List<Payload> payloads() {
@@ -58,7 +66,8 @@ class GoldenBytesTest {
 
         var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
 
-        var golden = golden(payload.getClass().getSimpleName(), record.bytes());
+        var type = payload.getClass().getSimpleName();
+        var golden = golden(FILE_NAMES.getOrDefault(type, type), record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
         var read = SignedRecord.parse(golden);
         assertThat(new RecordVerifier().test(read)).isTrue();

@@ -171,7 +171,7 @@ class MalformedRecordTest {
     void rejectsOversizedRecord() {
         var rejection = rejection(Bytes.of(new byte[RecordCodec.RECORD_SIZE_MAX + 1]));
 
-        assertThat(rejection).hasMessage("record: has 16385 bytes; at most 16384");
+        assertThat(rejection).hasMessage("record: has 16385 bytes; the limit is 16384");
     }
 
     @Test

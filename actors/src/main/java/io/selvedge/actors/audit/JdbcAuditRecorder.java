@@ -134,7 +134,7 @@ final class JdbcAuditRecorder {
                 entry.entity().id(),
                 entry.sequence(),
                 entry.event(),
-                entry.says(),
+                entry.message(),
                 entry.happened().millis(),
                 entry.happened().count(),
                 entry.nodeTime() == null ? null : entry.nodeTime().toEpochMilli(),

@@ -64,5 +64,5 @@ public sealed interface NodeCommand extends EntityCommand {
      * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
      * given report.
      */
-    record Told(Subject peer, ReportId upTo) implements NodeCommand {}
+    record AcknowledgeReports(Subject peer, ReportId upTo) implements NodeCommand {}
 }

@@ -20,8 +20,8 @@ public sealed interface TunnelCommand extends EntityCommand {
      *
      * @param peer the node at the other end of the tunnel
      */
-    record Hear(Subject peer, List<TunnelReport> said) implements TunnelCommand {
-        public Hear {
+    record RecordReports(Subject peer, List<TunnelReport> said) implements TunnelCommand {
+        public RecordReports {
             said = List.copyOf(said);
             if (said.isEmpty()) {
                 throw new IllegalArgumentException(

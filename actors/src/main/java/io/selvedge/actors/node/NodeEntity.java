@@ -75,7 +75,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     NodeReports.open(builder, hello, receivedAt);
             case NodeCommand.Take(var batch, var receivedAt) ->
                     NodeReports.accept(builder, batch, receivedAt);
-            case NodeCommand.Told(var peer, var upTo) -> {
+            case NodeCommand.AcknowledgeReports(var peer, var upTo) -> {
                 if (NodeReports.isUnacked(state.past(), peer, upTo)) {
                     builder.emit(new NodeEvent.Told(peer, upTo));
                 }

@@ -156,7 +156,7 @@ final class NodeReports {
                         outgoing.add(
                                 new CommandEnvelope(
                                         TunnelId.of(node, peer).toString(),
-                                        new TunnelCommand.Hear(
+                                        new TunnelCommand.RecordReports(
                                                 peer,
                                                 MessageChunks.first(
                                                         reports.iterator(),

@@ -27,8 +27,8 @@ import io.selvedge.actors.resource.ResourceCommand;
     @JsonSubTypes.Type(name = "node.found", value = NodeCommand.Found.class),
     @JsonSubTypes.Type(name = "node.open", value = NodeCommand.Open.class),
     @JsonSubTypes.Type(name = "node.take", value = NodeCommand.Take.class),
-    @JsonSubTypes.Type(name = "node.told", value = NodeCommand.Told.class),
-    @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.Hear.class),
+    @JsonSubTypes.Type(name = "node.told", value = NodeCommand.AcknowledgeReports.class),
+    @JsonSubTypes.Type(name = "tunnel.hear", value = TunnelCommand.RecordReports.class),
     @JsonSubTypes.Type(name = "named.declare", value = ResourceCommand.Declare.class),
     @JsonSubTypes.Type(name = "named.remove", value = ResourceCommand.Remove.class),
     @JsonSubTypes.Type(name = "named.found", value = ResourceCommand.Found.class)

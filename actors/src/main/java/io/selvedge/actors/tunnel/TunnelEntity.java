@@ -25,7 +25,7 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     @Override
     public EntityDecision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
         return switch (command) {
-            case TunnelCommand.Hear(var peer, var reports) -> {
+            case TunnelCommand.RecordReports(var peer, var reports) -> {
                 var builder = new DecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
                 for (var each : reports) {
                     if (!builder.state().isDuplicate(each.account())
@@ -40,7 +40,7 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
                 builder.send(
                         new CommandEnvelope(
                                 last.reporter().toString(),
-                                new NodeCommand.Told(peer, last.report())));
+                                new NodeCommand.AcknowledgeReports(peer, last.report())));
                 yield builder.build();
             }
         };

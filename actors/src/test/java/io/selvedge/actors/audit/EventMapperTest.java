@@ -36,7 +36,7 @@ class EventMapperTest {
     void mapsEveryEventToReadableText(Object event) {
         var entry = read(event).entry();
         assertThat(entry.event()).matches("[a-z]+(-[a-z]+)*");
-        assertThat(entry.says()).isNotEmpty().doesNotContain("[event", "Optional", "null");
+        assertThat(entry.message()).isNotEmpty().doesNotContain("[event", "Optional", "null");
     }
 
     @Test
@@ -45,18 +45,18 @@ class EventMapperTest {
                 .extracting(report -> {
                     var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, report);
                     var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
-                    return read(event).entry().says();
+                    return read(event).entry().message();
                 })
                 .containsExactly(
-                        "its process started",
-                        "its plan changed: 3 added, 1 removed",
-                        "the tunnel moved: on the LAN, to uid-2",
-                        "it refused what 10.99.2.2 sent, 7 times",
-                        "it healed what others changed of nft, by 2 operations",
-                        "its part 'underlay' has a fault",
-                        "it plans tunnels to uid-2",
-                        "it had no room for 12 reports",
-                        "it reported what only a newer version understands");
+                        "node agent started",
+                        "desired state changed: 3 resources or peers added, 1 removed",
+                        "tunnel path changed: on the LAN (peer uid-2)",
+                        "rejected records from 10.99.2.2 (7 times)",
+                        "repaired configuration drift in nft (2 operations)",
+                        "component 'underlay' has a fault",
+                        "the node has planned tunnels to uid-2",
+                        "dropped 12 reports because the outbox was full",
+                        "received a report that requires a newer version of Selvedge");
     }
 
     @Test
@@ -64,7 +64,7 @@ class EventMapperTest {
         var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, Cause.of("a\nb"));
         var timestamped = new TimestampedReport(WRITTEN, Hlc.ZERO, refused);
         var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
-        assertThat(entry.says()).isEqualTo("it refused what \uFFFD[2J\uFFFD sent");
+        assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
         assertThat(entry.cause()).isEqualTo(Cause.of("a\uFFFDb"));
     }
 
@@ -105,20 +105,20 @@ class EventMapperTest {
 
     @Test
     void includesEpochAndRemovalReasonInText() {
-        assertThat(read(new FabricEvent.EpochBegun(2)).entry().says())
-                .isEqualTo("epoch 2 of the authority began");
+        assertThat(read(new FabricEvent.EpochBegun(2)).entry().message())
+                .isEqualTo("authority epoch 2 started");
         assertThat(
                         read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.REVOKED))
                                 .entry()
                                 .cause())
                 .asString()
-                .startsWith("its keys were revoked (");
+                .startsWith("the node's keys were revoked (");
         assertThat(
                         read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.UNDECLARED))
                                 .entry()
                                 .cause())
                 .asString()
-                .startsWith("its manifest is gone (");
+                .startsWith("the node's manifest was deleted (");
     }
 
     private static AuditEvent read(Object event) {

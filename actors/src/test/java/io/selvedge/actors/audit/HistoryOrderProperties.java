@@ -111,7 +111,7 @@ class HistoryOrderProperties {
                                     entry.entity(),
                                     numbered.size() + 1,
                                     entry.event(),
-                                    entry.says(),
+                                    entry.message(),
                                     entry.happened(),
                                     entry.nodeTime(),
                                     entry.receivedAt(),

@@ -15,6 +15,6 @@ class BackupReaderTest {
 
         assertThatThrownBy(() -> new BackupReader("backup", text))
                 .isInstanceOf(BackupException.class)
-                .hasMessageContaining("damaged at line 1");
+                .hasMessageContaining("corrupt at line 1");
     }
 }

@@ -57,7 +57,7 @@ abstract class EntityClientContract {
 
         assertThat(result.problems())
                 .containsExactly(
-                        "node node2 has no registered keys yet; 'selvedge invite node2' lets its machine join");
+                        "node node2 has no registered keys yet; run 'selvedge invite node2' to let its host join");
         assertThat(ReconcilerFixtures.payloads(result.published(), NodeGrant.class)).hasSize(2);
     }
 

@@ -75,8 +75,8 @@ class EntityMessageTest {
         return Stream.of(
                 new NodeCommand.Open(new Hello(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.Take(new Batch(1, 2, 3, reports), AT),
-                new NodeCommand.Told(EDGE, new ReportId(1, 2)),
-                new TunnelCommand.Hear(EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
+                new NodeCommand.AcknowledgeReports(EDGE, new ReportId(1, 2)),
+                new TunnelCommand.RecordReports(EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
     }
 
     static Stream<Receipt> receipts() {

@@ -45,7 +45,7 @@ class FabricEntityTest {
                 .isEqualTo(FabricFixture.cidrs("10.244.1.0/24", "fd00:244:0:1::/64"));
         assertThat(allocationOf(0).podCidrs())
                 .isEqualTo(FabricFixture.cidrs("10.244.0.0/24", "fd00:244::/64"));
-        assertThat(rejection(2, claim(2))).contains("the pools are used up");
+        assertThat(rejection(2, claim(2))).contains("all pod pools are exhausted");
     }
 
     @Test
@@ -81,7 +81,7 @@ class FabricEntityTest {
         decide(allocate(0, claim(0)));
         var stolen = new AllocationClaim("n1", 1, true, new TreeSet<>(), keys(0));
 
-        assertThat(rejection(1, stolen)).contains("a key of another node");
+        assertThat(rejection(1, stolen)).contains("a key that belongs to a different host");
     }
 
     @Test
@@ -92,7 +92,7 @@ class FabricEntityTest {
         var decision = decide(stale);
 
         assertThat(decision.events()).isEmpty();
-        assertThat(decision.problems()).singleElement().asString().contains("read it again");
+        assertThat(decision.problems()).singleElement().asString().contains("read the intent again");
     }
 
     /** Measures allocation for 10,000 nodes. The time limit is far above the measured time. */

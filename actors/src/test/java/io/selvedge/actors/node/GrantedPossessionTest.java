@@ -51,8 +51,7 @@ class GrantedPossessionTest {
         assertThat(grant.possession()).isEqualTo(Bytes.EMPTY);
         assertThat(problems)
                 .contains(
-                        "node node1 proves possession of its keys to another authority, so it is"
-                                + " granted without; register it again");
+                        "node node1 has a proof of key possession for a different authority, so its grant omits the proof; register its keys again");
     }
 
     private static NodeKeys keys(RecordKey authorityKey) {

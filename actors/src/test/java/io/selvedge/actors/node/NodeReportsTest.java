@@ -106,14 +106,14 @@ class NodeReportsTest {
                 .singleElement()
                 .satisfies(envelope -> {
                     assertThat(envelope.to().id()).isEqualTo("beijing/uid-1|beijing/uid-2");
-                    assertThat(((TunnelCommand.Hear) envelope.command()).said())
+                    assertThat(((TunnelCommand.RecordReports) envelope.command()).said())
                             .hasSize(NodeReports.MAX_UNACKED);
                 });
-        decide(new NodeCommand.Told(PEER, new ReportId(1, 100)));
+        decide(new NodeCommand.AcknowledgeReports(PEER, new ReportId(1, 100)));
         assertThat(entity.outstanding(state))
                 .singleElement()
                 .satisfies(envelope ->
-                        assertThat(((TunnelCommand.Hear) envelope.command()).said())
+                        assertThat(((TunnelCommand.RecordReports) envelope.command()).said())
                                 .hasSize(NodeReports.MAX_UNACKED - 100));
         assertThat(submit(1, 1, many)).hasSize(100);
     }
@@ -121,7 +121,7 @@ class NodeReportsTest {
     @Test
     void ignoresDuplicateAcknowledgement() {
         submit(1, 1, tunnel(PEER));
-        var sent = new NodeCommand.Told(PEER, new ReportId(1, 1));
+        var sent = new NodeCommand.AcknowledgeReports(PEER, new ReportId(1, 1));
         assertThat(decide(sent).events()).hasSize(1);
         assertThat(decide(sent).events()).isEmpty();
         assertThat(entity.outstanding(state)).isEmpty();
@@ -152,7 +152,7 @@ class NodeReportsTest {
                 EMPTY_INVENTORY,
                 tunnel(PEER));
 
-        assertThat(((TunnelCommand.Hear) entity.outstanding(state).getFirst().command()).said())
+        assertThat(((TunnelCommand.RecordReports) entity.outstanding(state).getFirst().command()).said())
                 .extracting(report -> report.stage() + " " + report.account().report())
                 .containsExactly("REKEYED 1.1", "REMOVED 1.3", "REKEYED 1.5");
     }
@@ -190,11 +190,11 @@ class NodeReportsTest {
     private int acknowledgeAll(List<CommandEnvelope> sent) {
         int count = sent.size();
         for (var envelope : sent) {
-            var command = (TunnelCommand.Hear) envelope.command();
+            var command = (TunnelCommand.RecordReports) envelope.command();
             count +=
                     acknowledgeAll(
                             decide(
-                                            new NodeCommand.Told(
+                                            new NodeCommand.AcknowledgeReports(
                                                     command.peer(),
                                                     command.said().getLast().account().report()))
                                     .outgoing());

@@ -102,7 +102,7 @@ abstract class BackupContract {
         fill(to, sampleHistory().subList(0, 3));
         assertThatThrownBy(() -> fill(to, sampleHistory()))
                 .isInstanceOf(JournalException.class)
-                .hasMessageContaining("holds 3 rows of event_journal already: name an empty one");
+                .hasMessageContaining("is not empty (3 rows in table event_journal): specify an empty database");
         assertThat(rows(export(to))).hasSize(3);
     }
 
@@ -118,7 +118,7 @@ abstract class BackupContract {
                                 to,
                                 modeCheck("c1"),
                                 reader(truncated.getBytes(StandardCharsets.UTF_8))))
-                .hasMessageContaining("it was cut off");
+                .hasMessageContaining("is truncated after line");
         assertThat(rows(export(to))).isEmpty();
     }
 

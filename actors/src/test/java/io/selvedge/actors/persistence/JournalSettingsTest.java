@@ -63,13 +63,13 @@ class JournalSettingsTest {
                 "postgresql://db/d?user=u&sslmode=disable | sslmode=disable",
                 "postgresql://db/d?user=u&sslmode=require | use sslmode=verify-full",
                 "postgresql://db/d | append ?user=name",
-                "postgresql://db?user=u | names no database",
-                "postgresql:///d?user=u | names no host",
-                "postgresql://u:secret@db/d?user=u | file of mode 600",
-                "postgresql://db/d?user=u&password=x | file of mode 600",
-                "postgresql://db/d?user=u&fetchsize=1 | knows no 'fetchsize'",
+                "postgresql://db?user=u | does not specify a database",
+                "postgresql:///d?user=u | does not specify a host",
+                "postgresql://u:secret@db/d?user=u | file with mode 600",
+                "postgresql://db/d?user=u&password=x | file with mode 600",
+                "postgresql://db/d?user=u&fetchsize=1 | unknown parameter 'fetchsize'",
                 "postgresql://db/d?user | name=value",
-                "mysql://db/d | must be h2, h2:<folder> or postgresql://",
+                "mysql://db/d | must be h2, h2:<directory> or postgresql://",
                 "postgresql://d b/ | Illegal character"
             })
     void rejectsInvalidUrlAndNamesTheSetting(String journal, String problem) {

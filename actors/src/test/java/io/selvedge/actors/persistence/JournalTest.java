@@ -37,8 +37,8 @@ class JournalTest {
             assertRejected(
                     TestJournals.file(directory),
                     singleNode("c1"),
-                    "another process uses h2:" + directory.resolve("journal"),
-                    "three or more cloud nodes share");
+                    "h2:" + directory.resolve("journal") + " is in use by another process",
+                    "share the journal among three or more cloud nodes");
         } finally {
             holder.destroy();
             holder.waitFor();
@@ -51,7 +51,7 @@ class JournalTest {
         assertRejected(
                 TestJournals.file(directory),
                 TestJournals.of("c1", THREE_NODES),
-                "a file for one cloud node, but there are 3 (c1, c2, c3)",
+                "supports only one cloud node, but there are 3 (c1, c2, c3)",
                 "postgresql://");
         assertThat(directory.resolve("journal")).doesNotExist();
     }
@@ -61,8 +61,8 @@ class JournalTest {
         assertRejected(
                 server(POSTGRES.newDatabase()),
                 TestJournals.of("c1", Set.of("c1", "c2")),
-                "two cloud nodes (c1, c2) cannot hold the authority",
-                "declare one, or at least three");
+                "cannot run on exactly two cloud nodes (c1, c2)",
+                "declare one cloud node, or at least three");
     }
 
     @Test
@@ -76,11 +76,11 @@ class JournalTest {
         }
         try (var _ = Journal.open(settings, singleNode("c9"))) {
             assertRejected(
-                    settings, singleNode("c8"), "in use by", "but c8 knows of no cloud node");
+                    settings, singleNode("c8"), "in use by", "but c8 is configured as the only cloud node");
             assertRejected(
                     settings,
                     TestJournals.of("c1", THREE_NODES),
-                    "in use by c9, which knows of no other cloud node");
+                    "locked by c9, which runs as the only cloud node");
         }
     }
 
@@ -91,7 +91,7 @@ class JournalTest {
         assertRejected(
                 settings,
                 new JournalModeCheck("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
-                "belongs to the fabric 'fabric-1', not to 'fabric-2'");
+                "belongs to fabric 'fabric-1', not to 'fabric-2'");
     }
 
     @Test
@@ -110,8 +110,8 @@ class JournalTest {
         assertRejected(
                 server(new TestDatabase("127.0.0.1", 1, "d", "u", "p")),
                 singleNode("c1"),
-                "selvedge.node.authority.journal: cannot reach postgresql://127.0.0.1:1/d",
-                "correct host and port");
+                "selvedge.node.authority.journal: cannot connect to postgresql://127.0.0.1:1/d",
+                "correct the host and port");
         assertRejected(
                 server(renamed(database, "nowhere", database.password())),
                 singleNode("c1"),
@@ -120,7 +120,7 @@ class JournalTest {
         assertRejected(
                 server(renamed(database, database.name(), "wrong")),
                 singleNode("c1"),
-                "refuses user 'selvedge'",
+                "rejected the login of user 'selvedge'",
                 "selvedge.node.authority.password-file");
         assertRejected(
                 JournalSettings.parse(database.url(), "", directory),
@@ -132,7 +132,7 @@ class JournalTest {
     void rejectsDatabaseWithForeignTables() throws Exception {
         var database = POSTGRES.newDatabase();
         execute(database, "CREATE TABLE theirs (x INT)");
-        assertRejected(server(database), singleNode("c1"), "holds other tables");
+        assertRejected(server(database), singleNode("c1"), "contains unrelated tables");
         execute(database, "DROP TABLE theirs");
         Journal.open(server(database), singleNode("c1")).close();
     }
@@ -151,7 +151,7 @@ class JournalTest {
                 """);
         Journal.open(server(database), singleNode("c1")).close();
         execute(database, "UPDATE schema_history SET checksum = 8 WHERE version = '1'");
-        assertRejected(server(database), singleNode("c1"), "are not those of this version");
+        assertRejected(server(database), singleNode("c1"), "does not match this release");
     }
 
     private JournalSettings server(TestDatabase database) throws IOException {

@@ -42,7 +42,7 @@ class TunnelEntityTest {
 
     @Test
     void acknowledgesIgnoredReport() {
-        var command = new TunnelCommand.Hear(OTHER, List.of(report(ONE, Stage.REMOVED)));
+        var command = new TunnelCommand.RecordReports(OTHER, List.of(report(ONE, Stage.REMOVED)));
         assertThat(entity.decide(state, command).outgoing()).hasSize(1);
     }
 
@@ -70,7 +70,7 @@ class TunnelEntityTest {
     private List<TunnelEvent> submit(Subject reporter, Stage... stages) {
         var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
-        var events = entity.decide(state, new TunnelCommand.Hear(peer, tunnelReports)).events();
+        var events = entity.decide(state, new TunnelCommand.RecordReports(peer, tunnelReports)).events();
         events.forEach(event -> state = entity.evolve(state, event));
         return events;
     }

@@ -89,7 +89,7 @@ class StaleSaDetectorTest {
                         deletion -> {
                             assertThat(deletion.daemon()).isEqualTo(Daemon.RELAY);
                             assertThat(deletion.saId()).isEqualTo(7);
-                            assertThat(deletion.cause()).contains("silent");
+                            assertThat(deletion.cause()).contains("unresponsive");
                         });
     }
 

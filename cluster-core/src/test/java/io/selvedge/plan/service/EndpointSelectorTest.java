@@ -37,7 +37,7 @@ class EndpointSelectorTest {
     void selectsAllReachableEndpointsByDefault() {
         fixture.link(18, State.STABLE, 5);
         assertThat(verdicts(till(pod(0), pod(1), pod(3), pod(18))))
-                .isEqualTo("ALL: 0.7 1.7 18.7; 3.7 OUT_OF_REACH");
+                .isEqualTo("ALL: 0.7 1.7 18.7; 3.7 NOT_ALLOWED");
     }
 
     @Test
@@ -140,9 +140,9 @@ class EndpointSelectorTest {
     void skipsNearEndpointThatIsDownFlappingOrSlow() {
         var service = nearest(List.of(pod(2), pod(16)), Nearness.values());
         fixture.link(2, State.INTERRUPTED, 0);
-        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 DEAD");
+        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 DOWN");
         fixture.link(2, State.FLAPPING, 0);
-        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 SHAKY");
+        assertThat(verdicts(service)).isEqualTo("ZONE: 16.7; 2.7 FLAPPING");
         fixture.link(2, State.STABLE, 1);
         assertThat(verdicts(service)).startsWith("SITE: 2.7;");
         fixture.publish(2, new PeerLatencies(new TreeMap<>(Map.of(node(1), 2))));
@@ -156,7 +156,7 @@ class EndpointSelectorTest {
         fixture.link(0, State.INTERRUPTED, 0);
         assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: 0.7; ");
         fixture.link(0, State.DOWN, 0);
-        assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: ; 0.7 DEAD");
+        assertThat(verdicts(till(pod(0)))).isEqualTo("ALL: ; 0.7 DOWN");
     }
 
     @Test
@@ -188,8 +188,8 @@ class EndpointSelectorTest {
                 .containsExactly(
                         "CLUSTER_IP [10.244.1.7:5353]",
                         "NODE_PORT [10.244.2.7:5353]",
-                        "NODE_PORT_OF_PEERS [10.244.1.7:5353]",
-                        "NODE_PORT_OF_STRANGERS [10.244.1.7:5353]");
+                        "NODE_PORT_FROM_TUNNEL [10.244.1.7:5353]",
+                        "NODE_PORT_EXTERNAL [10.244.1.7:5353]");
     }
 
     @Test
@@ -222,14 +222,14 @@ class EndpointSelectorTest {
     @Test
     void excludesUnauthorizedHostsAndReservedAddresses() {
         assertThat(verdicts(till(new Pod(node(3), "host", IpAddress.parse("192.168.0.3"), null))))
-                .endsWith("OUT_OF_REACH");
+                .endsWith("NOT_ALLOWED");
         for (var address :
                 List.of(
                         TestRecords.grant(1).fabricAddress(),
                         IpAddress.parse("10.96.0.9"),
                         IpAddress.parse("127.0.0.1"))) {
             var service = till(new Pod(node(1), "host", address, null));
-            assertThat(verdicts(service)).endsWith("OUT_OF_REACH");
+            assertThat(verdicts(service)).endsWith("NOT_ALLOWED");
             assertThat(fixture.planner(service).hostPorts()).isEmpty();
         }
     }
@@ -248,7 +248,7 @@ class EndpointSelectorTest {
                                         pod(2),
                                         pod(16, Traits.DEFAULT.withCondition(Condition.UNREADY)),
                                         pod(17))))
-                .isEqualTo("ALL: 16.7 2.8; 2.7 GONE, 17.7 UNREADY");
+                .isEqualTo("ALL: 16.7 2.8; 2.7 STALE, 17.7 UNREADY");
     }
 
     @Test

@@ -158,12 +158,12 @@ class RecordReplicaTest {
         corrupted[40] ^= 1; // This byte is part of the signature.
 
         assertThat(rejections(TestRecords.address(9), genuine))
-                .contains("no node has this address");
+                .contains("does not belong to a trusted node");
         assertThat(rejections(TestRecords.address(2), wrongKey))
-                .contains("not signed with the key");
+                .contains("the signing key does not match");
         assertThat(rejections(TestRecords.address(2), Bytes.of(corrupted)))
-                .contains("its signature does not hold");
-        assertThat(rejections(TestRecords.address(2), genuine)).doesNotContain("signed");
+                .contains("the signature is invalid");
+        assertThat(rejections(TestRecords.address(2), genuine)).doesNotContain("signing key");
         assertThat(node.rejections())
                 .containsOnly(
                         Map.entry(RejectionReason.NOT_A_NODE, 1L),
@@ -195,7 +195,7 @@ class RecordReplicaTest {
                         rejections(
                                 TestRecords.address(2),
                                 SignedDatagram.sign(TestKeys.signer(2), message)))
-                .contains("no node has this address");
+                .contains("does not belong to a trusted node");
     }
 
     @Test
@@ -346,7 +346,7 @@ class RecordReplicaTest {
                         rejections(
                                 TestRecords.address(2),
                                 Envelope.sign(Envelope.Kind.GOSSIP, TestKeys.signer(2), large)))
-                .contains("at most " + Envelope.SIZE_MAX);
+                .contains("the limit is " + Envelope.SIZE_MAX);
     }
 
     @Test
@@ -446,7 +446,7 @@ class RecordReplicaTest {
                     effects.stream()
                                     .anyMatch(each ->
                                             each instanceof Rejected(_, _, var why)
-                                                    && why.contains("sends too much"))
+                                                    && why.contains("exceeded its rate limit"))
                             ? 0
                             : 1;
         }

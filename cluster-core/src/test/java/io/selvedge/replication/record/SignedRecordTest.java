@@ -80,9 +80,9 @@ class SignedRecordTest {
         var tooLarge = new Payload.Community("crowd", new TreeSet<>(crowd));
 
         assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, outOfRange))
-                .hasMessageContaining("outside the range");
+                .hasMessageContaining("a value that the wire format does not support");
         assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, tooLarge))
-                .hasMessageContaining("at most 16384");
+                .hasMessageContaining("the limit is 16384");
     }
 
     @Test

@@ -38,27 +38,27 @@ class BrokenCodeTest {
                         BrokenCode.thatForgetsRevocations(),
                         smallScenario(new ScenarioEvent.NodeRemoved(10_000, 2))),
                 of(
-                        "no path between strangers",
+                        "no path between unauthorized peers",
                         BrokenCode.thatAllowsAllPodTraffic(),
                         smallScenario()),
                 of(
-                        "no plan from what is not believed",
+                        "no plan from untrusted records",
                         BrokenCode.thatTrustsAnyGrant(),
                         smallScenario(new ScenarioEvent.KeyMisused(10_000, 1, Misuse.SELF_GRANT))),
                 of(
-                        "no plan from what is not authentic",
+                        "no plan from forged records",
                         BrokenCode.thatTrustsAnySignature(),
                         smallScenario(addressChanges()).withLinks(CORRUPTING_LINKS, 0)),
                 of("fail closed", BrokenCode.thatOmitsUnreachableRoutes(), smallScenario()),
                 of("fail closed", BrokenCode.thatInstallsNoFilter(), smallScenario()),
                 of(
-                        "nothing regresses",
+                        "record versions never decrease",
                         BrokenCode.thatStoresNothing(),
                         smallScenario(
                                 new ScenarioEvent.NodeCrashed(10_000, 1, 1, false),
                                 new ScenarioEvent.NodeStarted(11_000, 1))),
                 of(
-                        "no version twice",
+                        "no version is signed twice",
                         BrokenCode.thatReservesNoVersions(),
                         smallScenario(
                                 new ScenarioEvent.NodeCrashed(10_000, 1, 1, false),
@@ -66,10 +66,10 @@ class BrokenCodeTest {
                                 new ScenarioEvent.AddressChanged(11_500, 1),
                                 new ScenarioEvent.NodeStarted(12_000, 1))),
                 of(
-                        "nothing is told before it rests on disk",
+                        "records are stored before they are sent",
                         BrokenCode.thatSendsBeforeItStores(),
                         smallScenario(new ScenarioEvent.AddressChanged(10_000, 1))),
-                of("records become equal", BrokenCode.thatSendsNothing(), smallScenario()));
+                of("records converge", BrokenCode.thatSendsNothing(), smallScenario()));
     }
 
     @ParameterizedTest(name = "{0} ({index})")
@@ -109,9 +109,9 @@ class BrokenCodeTest {
                 .hasSizeGreaterThan(misuse.node());
         assertThat(shrunk.scenario().links()).isEqualTo(LinkFaults.NONE);
         assertThat(ViolationReport.of(shrunk, scenario.seed(), code))
-                .anyMatch(line -> line.startsWith("broken: no plan from what"))
+                .anyMatch(line -> line.startsWith("violated invariant: no plan from untrusted"))
                 .anyMatch(line -> line.contains("sequenceDiagram"))
-                .anyMatch(line -> line.contains("Misuses["));
+                .anyMatch(line -> line.contains("KeyMisused["));
     }
 
     private static Arguments of(String invariant, CodeUnderTest code, Scenario scenario) {

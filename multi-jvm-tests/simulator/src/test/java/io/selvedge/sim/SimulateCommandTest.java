@@ -59,25 +59,25 @@ class SimulateCommandTest {
     void printsTableByDefault() {
         assertThat(run(SMALL + " --naive --partition-hours 0.01")).isZero();
         assertThat(out.toString())
-                .startsWith("60 nodes on 12 sites, Communities of 20, 1 % loss, seed 1, the naive")
+                .startsWith("60 nodes at 12 sites, 20 members per Community, 1% loss, seed 1, naive")
                 .contains(
-                        "a changed endpoint",
+                        "endpoint change",
                         "to 60 nodes each",
-                        "heap of an edge",
-                        " after the heal")
+                        "heap per edge",
+                        " after the partition ended")
                 .doesNotContain("NOT", "NaN", "Infinity");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "--nodes 2, --nodes 2: give from 3 to 20000",
-        "--nodes 10 --sites 10, '--sites 10: give from 1 to 9, fewer than --nodes'",
-        "--nodes 50 --sites 5 --community 50, '--community 50: give from 2 to 49'",
-        "--loss 95%, '--loss 0.95: give a share from 0 to 0.9, such as 0.01, or per cent'",
-        "--loss some, 'is no share; write it as 0.01 or 1%'",
-        "--duration 1d, 'is no duration; write it as 90s, 5m or 1h'",
-        "--duration 0, --duration PT0S: give from 1s to 24h",
-        "--partition-hours -1, --partition-hours -1.0: give from 0 to 24"
+        "--nodes 2, --nodes 2: must be from 3 to 20000",
+        "--nodes 10 --sites 10, '--sites 10: must be from 1 to 9 (less than --nodes)'",
+        "--nodes 50 --sites 5 --community 50, '--community 50: must be from 2 to 49'",
+        "--loss 95%, '--loss 0.95: must be from 0 to 0.9, given as a fraction such as 0.01 or a percentage'",
+        "--loss some, 'is not a valid rate; use a fraction such as 0.01 or a percentage such as 1%'",
+        "--duration 1d, 'is not a valid duration; use a value such as 90s, 5m or 1h'",
+        "--duration 0, --duration PT0S: must be from 1s to 24h",
+        "--partition-hours -1, --partition-hours -1.0: must be from 0 to 24"
     })
     void rejectsInvalidOptionAndSuggestsFix(String options, String expectedError) {
         assertThat(run(options)).isEqualTo(2);

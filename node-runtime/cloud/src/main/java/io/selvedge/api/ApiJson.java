@@ -92,7 +92,7 @@ final class ApiJson {
         json.put("entity", entry.entity().id());
         json.put("sequence", entry.sequence());
         json.put("event", entry.event());
-        json.put("message", entry.says());
+        json.put("message", entry.message());
         json.put("happened", Instant.ofEpochMilli(entry.happened().millis()).toString());
         json.put("hlc", entry.happened().toString());
         json.put("nodeTime", entry.nodeTime() == null ? null : entry.nodeTime().toString());
