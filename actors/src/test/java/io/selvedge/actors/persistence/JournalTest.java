@@ -101,7 +101,7 @@ class JournalTest {
         Files.setPosixFilePermissions(password, PosixFilePermissions.fromString("rw-r-----"));
         assertRejected(settings, singleNode("c1"), "password-file", "chmod 600 " + password);
         Files.delete(password);
-        assertRejected(settings, singleNode("c1"), "cannot read " + password);
+        assertRejected(settings, singleNode("c1"), "cannot read password file " + password);
     }
 
     @Test
