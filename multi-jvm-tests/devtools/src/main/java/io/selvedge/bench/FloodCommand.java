@@ -34,7 +34,7 @@ final class FloodCommand extends BenchmarkCommand {
                             + " starts at STUN.")
     private Flooder.Kind first = Flooder.Kind.PUSH;
 
-    @Option(names = "--hub", description = "Flood from a second connector instead of from an edge.")
+    @Option(names = "--connector", description = "Flood from a second connector instead of from an edge.")
     private boolean fromConnector;
 
     @Option(
@@ -59,7 +59,7 @@ final class FloodCommand extends BenchmarkCommand {
         }
         if (fromConnector && fromAuthority) {
             throw new IllegalArgumentException(
-                    "--hub and --authority cannot be combined, because only one node sends"
+                    "--connector and --authority cannot be combined, because only one node sends"
                             + " the flood");
         }
         return new FloodBenchmark(

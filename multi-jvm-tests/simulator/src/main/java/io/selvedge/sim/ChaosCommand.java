@@ -36,7 +36,10 @@ public final class ChaosCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--seed", description = "Run only the scenario generated from this seed.")
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            description = "Run only the scenario generated from this seed.")
     private @Nullable Long seed;
 
     @Option(

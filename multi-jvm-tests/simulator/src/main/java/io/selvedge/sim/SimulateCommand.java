@@ -40,30 +40,40 @@ import picocli.CommandLine.TypeConversionException;
 public final class SimulateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--nodes", description = "Total number of nodes (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Total number of nodes (default: ${DEFAULT-VALUE}).")
     private int nodes = 1_000;
 
-    @Option(names = "--sites", description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--sites",
+            paramLabel = "N",
+            description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
     private int sites = 100;
 
     @Option(
             names = "--community",
+            paramLabel = "N",
             description = "Number of members per Community (default: ${DEFAULT-VALUE}).")
     private int community = 100;
 
     @Option(
             names = "--loss",
+            paramLabel = "RATE",
             converter = RateConverter.class,
             description = "Datagram loss rate, such as 0.01 or 1%% (default: ${DEFAULT-VALUE}).")
     private double loss = 0.01;
 
     @Option(
             names = "--seed",
+            paramLabel = "N",
             description = "Seed for all random choices (default: ${DEFAULT-VALUE}).")
     private long seed = 1;
 
     @Option(
             names = "--duration",
+            paramLabel = "TIME",
             converter = DurationConverter.class,
             description =
                     "Virtual time for which idle traffic is measured, such as 90s or 5m"
@@ -72,6 +82,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--partition-hours",
+            paramLabel = "HOURS",
             description =
                     "Also partition the fabric into two halves for this many hours"
                             + " (default: ${DEFAULT-VALUE}).")

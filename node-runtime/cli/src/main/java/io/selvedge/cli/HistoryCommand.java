@@ -52,6 +52,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Option(
             names = "--kind",
+            paramLabel = "KIND",
             description =
                     "Kind of object, if the name is ambiguous: node, tunnel,"
                             + " service, community or cluster.")

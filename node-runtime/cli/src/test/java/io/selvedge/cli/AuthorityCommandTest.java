@@ -129,31 +129,31 @@ class AuthorityCommandTest {
         run(ExitCode.DONE, "export", "first", file);
 
         run(ExitCode.FAILED, "import", "first", file);
-        assertRejected("already: name an empty one");
+        assertRejected(": specify an empty database");
         run(ExitCode.FAILED, "export", "first", file);
-        assertRejected("is there already: name a new file");
+        assertRejected("already exists; specify a new file");
         createCloudNode("foreign", RecordKeys.generate(RANDOM));
         run(ExitCode.FAILED, "import", "foreign", file);
-        assertRejected("name a backup of this fabric");
+        assertRejected("use a backup and a node configuration from the same fabric");
         createCloudNode("other", root);
         AtomicFile.writeSecret(
                 directory.resolve("other/authority.key"), RecordKeys.generate(RANDOM).toPem());
         run(ExitCode.FAILED, "import", "other", file);
-        assertRejected("move that key away");
+        assertRejected("move that file away and restore the matching key");
         run(ExitCode.FAILED, "import", "other", "--with-key", "--passphrase-file", file, file);
-        assertRejected("move that key away");
+        assertRejected("move that file away and restore the matching key");
         createCloudNode("empty", root);
         run(ExitCode.FAILED, "import", "empty", "--with-key", "--passphrase-file", file, file);
-        assertRejected("holds no private key");
+        assertRejected("contains no private key");
         run(ExitCode.FAILED, "import", "empty", directory.resolve("first/authority.key"));
-        assertRejected("authority.key is damaged at line 1");
+        assertRejected("authority.key is corrupt at line 1");
         var text = Files.readString(file);
         Files.writeString(file, text.replaceFirst("address-given", "address-taken"));
         run(ExitCode.FAILED, "import", "empty", file);
-        assertRejected("is damaged");
+        assertRejected("is corrupt");
         Files.writeString(file, text);
         run(ExitCode.FAILED, "import", "empty", file);
-        assertRejected("put the authority's key there first");
+        assertRejected("copy the key to that path first");
         AtomicFile.writeSecret(directory.resolve("empty/authority.key"), authority.toPem());
         run(ExitCode.DONE, "import", "empty", file);
         assertThat(directory.resolve("empty/trust"))
@@ -169,10 +169,10 @@ class AuthorityCommandTest {
                         .toList();
         store("edge", edgeRecords);
         run(ExitCode.USAGE, "rebuild", "first", "--from", directory.resolve("edge"));
-        assertRejected("edge edge1 alone would keep all of these records");
+        assertRejected("all of them are within the scope of edge edge1");
         run(ExitCode.DONE, "rebuild", "first", "--whole", "--from", directory.resolve("edge"));
         run(ExitCode.FAILED, "rebuild", "first", "--from", directory.resolve("first"));
-        assertRejected("holds no records: name the data-dir of a node");
+        assertRejected("is not a record store: specify a node's data-dir");
     }
 
     /**
@@ -183,7 +183,7 @@ class AuthorityCommandTest {
         AtomicFile.writeSecret(
                 directory.resolve("first/authority.key"), RecordKeys.generate(RANDOM).toPem());
         run(ExitCode.FAILED, "rebuild", "first", "--from", directory.resolve("connector"));
-        assertRejected("which no node obeys");
+        assertRejected("which nodes do not trust as an authority");
     }
 
     @Test
@@ -205,7 +205,7 @@ class AuthorityCommandTest {
                 "--from",
                 directory.resolve("connector"));
         var next = RecordKeys.fromPem(Files.readString(key).strip()).recordKey();
-        assertThat(output.toString()).contains("new authority " + next, "signed anew");
+        assertThat(output.toString()).contains("created authority " + next, "signed again");
         assertThat(view("first").isAuthority(next)).isTrue();
         assertThat(view("first").grants())
                 .as("the lost key stays trusted until it is retired")
@@ -213,7 +213,7 @@ class AuthorityCommandTest {
 
         var lost = authority.recordKey().hex();
         run(ExitCode.USAGE, "retire", "first", "--authority", lost, "--root-key", rootKey);
-        assertRejected("only this authority has granted cloud1 anything");
+        assertRejected("it issued the only grant of cloud1");
         assertThat(view("first").isRevoked(authority.recordKey())).isFalse();
     }
 

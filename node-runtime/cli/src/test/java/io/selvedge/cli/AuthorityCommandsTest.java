@@ -66,7 +66,7 @@ class AuthorityCommandsTest {
                 .hasSize(3)
                 .first()
                 .asString()
-                .matches("WHEN +BY +EVENT +WHAT +CAUSE");
+                .matches("TIME +BY +EVENT +MESSAGE +CAUSE");
         assertThat(out.toString())
                 .contains("established", "the tunnel is up: direct")
                 .contains("edge1  established")
@@ -86,12 +86,12 @@ class AuthorityCommandsTest {
     void historySuggestsSimilarNamesForUnknownName() {
         assertThat(run("history", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
         assertThat(err.toString())
-                .isEqualTo("selvedge: nothing is called 'egde1'; did you mean edge1?\n");
+                .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
         err.getBuffer().setLength(0);
         assertThat(run("history", "edge2", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
         assertThat(err.toString())
                 .as("the error identifies which of the two names is unknown")
-                .isEqualTo("selvedge: nothing is called 'egde1'; did you mean edge1?\n");
+                .isEqualTo("selvedge: nothing is named 'egde1'; did you mean edge1?\n");
     }
 
     @Test
@@ -117,10 +117,10 @@ class AuthorityCommandsTest {
         assertThat(run("status")).isZero();
         assertThat(out.toString())
                 .containsPattern("NODE +HEALTH ")
-                .containsPattern("edge1 +carries ")
+                .containsPattern("edge1 +healthy ")
                 .containsPattern("edge2 +degraded +4711 ")
                 .contains(
-                        "! not every node says that all its tunnels carry; see why: selvedge doctor ");
+                        "! not all nodes report healthy tunnels; for details, run: selvedge doctor ");
         out.getBuffer().setLength(0);
         assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
                 .isZero();
@@ -144,7 +144,7 @@ class AuthorityCommandsTest {
         for (var command : List.of("status", "topology")) {
             err.getBuffer().setLength(0);
             assertThat(run(command)).isEqualTo(ExitCode.UNREACHABLE.code());
-            assertThat(err.toString()).contains("ask again soon", "selvedge doctor");
+            assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
         }
     }
 
@@ -160,14 +160,14 @@ class AuthorityCommandsTest {
     @Test
     void rejectsInvalidTimeWithOneLineError() {
         assertThat(run("status", "--at", "soon")).isEqualTo(ExitCode.USAGE.code());
-        assertThat(err.toString()).contains("'soon' is no time").hasLineCount(1);
+        assertThat(err.toString()).contains("invalid time 'soon'").hasLineCount(1);
     }
 
     @Test
     void reportsUnreachableNode() {
         assertThat(execute("status", "--socket", directory.resolve("none").toString()))
                 .isEqualTo(ExitCode.UNREACHABLE.code());
-        assertThat(err.toString()).contains("is the node running").hasLineCount(1);
+        assertThat(err.toString()).contains("check that the node agent is running").hasLineCount(1);
     }
 
     @Test
@@ -187,9 +187,9 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .isEqualTo(
                         """
-                        edge1 to edge2 breaks at its path: none for 12 s
-                          - see that it runs
-                          - edge2 does not answer
+                        the path from edge1 to edge2 is broken at the path link: no path for 12 s
+                          - check that the node is running
+                          - edge2 did not respond
                         """);
     }
 
@@ -201,17 +201,17 @@ class AuthorityCommandsTest {
                     .as(command)
                     .isEqualTo(ExitCode.UNREACHABLE.code());
         }
-        assertThat(out.toString()).startsWith("nobody can say yet");
+        assertThat(out.toString()).startsWith("cannot determine yet");
     }
 
     @Test
     void explainShowsAllLinksInBothDirections() {
         assertThat(run("explain", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
-                .containsPattern("edge1 to edge2\nLINK +STATE +WHY +RECORDS\npath +broken +none")
+                .containsPattern("edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
                 .contains(
-                        "  - path: see that it runs",
-                        "\n\nedge2 to edge1\n! edge2 does not answer");
+                        "  - path: check that the node is running",
+                        "\n\nedge2 to edge1\n! edge2 did not respond");
     }
 
     @Test
@@ -220,15 +220,15 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .isEqualTo(
                         """
-                        NODE   HEALTH    TUNNELS       RECORDS
-                        edge1  carries   2 of 2 carry  held
-                        edge2  degraded  1 of 2 carry  behind
+                        NODE   HEALTH    TUNNELS         RECORDS
+                        edge1  healthy   2 of 2 healthy  synced
+                        edge2  degraded  1 of 2 healthy  outdated
                         edge3  unknown
-                        - edge1: edge3 is reached by the relay
-                        ! edge2: it has yet to hear of the latest records, as for seconds after each change
-                        ! edge2: cni: no such folder
-                        ! edge3 does not answer
-                        1 of 3 nodes are well
+                        - edge1: traffic to edge3 is relayed
+                        ! edge2: the node has not applied the latest records yet; this is normal for a few seconds after a change
+                        ! edge2: cni: no such directory
+                        ! edge3 did not respond
+                        1 of 3 nodes are healthy
                         """);
     }
 
@@ -238,14 +238,14 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .isEqualTo(
                         """
-                        SITE     CARRY   CHANGES  TO KERNEL P50  P99    UNTIL CARRIES P50  P99
-                        plant-a  1 of 1  14       250 ms         5.0 s  1.0 s              > 300 s
-                        plant-b  0 of 1  0
+                        SITE     CONVERGED  CHANGES  TO KERNEL P50  P99    TO HEALTHY P50  P99
+                        plant-a  1 of 1     14       250 ms         5.0 s  1.0 s           > 300 s
+                        plant-b  0 of 1     0
 
-                        NODE   SITE     STATE    WANTS             CARRIES  SINCE  WHY
-                        edge2  plant-b  unknown  5e1f0c3a9b7d2e46                  edge2 does not answer
+                        NODE   SITE     STATE    DESIRED           APPLIED  SINCE  REASON
+                        edge2  plant-b  unknown  5e1f0c3a9b7d2e46                  edge2 did not respond
 
-                        change 5e1f0c3a9b7d2e46 of %s: 1 of 2 nodes carry it
+                        change 5e1f0c3a9b7d2e46 from %s: applied and healthy on 1 of 2 nodes
                         """
                                 .formatted(
                                         JsonView.time(SampleAuditHistory.START.plusSeconds(60))));
@@ -255,9 +255,9 @@ class AuthorityCommandsTest {
     void convergenceOfChangeListsAllAffectedNodes() {
         assertThat(run("convergence", "5e1f")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
-                .containsPattern("TO KERNEL +UNTIL CARRIES +SINCE +WHY")
-                .containsPattern("edge1 +plant-a +carries +313 ms +2\\.5 s ")
-                .containsPattern("edge2 +plant-b +unknown +edge2 does not answer");
+                .containsPattern("TO KERNEL +TO HEALTHY +SINCE +REASON")
+                .containsPattern("edge1 +plant-a +healthy +313 ms +2\\.5 s ")
+                .containsPattern("edge2 +plant-b +unknown +edge2 did not respond");
     }
 
     @Test
@@ -265,8 +265,8 @@ class AuthorityCommandsTest {
         assertThat(run("ping", "edge1", "edge2", "-c", "3")).isZero();
         assertThat(out.toString())
                 .isEqualTo(
-                        "edge1 to edge2 (10.244.2.254): 2 of 3 answered, in 12.50 to 17.50 ms, 15.00 on"
-                                + " average\n");
+                        "edge1 to edge2 (10.244.2.254): 2 of 3 pings answered, round trip 12.50 to 17.50 ms,"
+                                + " average 15.00 ms\n");
     }
 
     private static String answer(AuditApi api, String line) {

@@ -89,7 +89,7 @@ class InviteCommandTest {
     void invitesJoinsAndRevokesNode() throws Exception {
         assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
                 .containsPattern("cloud1 +granted")
-                .containsPattern("edge1 +wanted");
+                .containsPattern("edge1 +declared");
         var output = new StringWriter();
         int port = freePort();
         var line =
@@ -103,36 +103,36 @@ class InviteCommandTest {
                 .containsPattern("edge1 +invited");
 
         assertThat(run(ExitCode.DONE, "join " + token + " --folder %s/edge1"))
-                .contains("this machine is edge1 of beijing", "selvedge node install");
+                .contains("this host joined as node edge1 of fabric beijing", "selvedge node install");
 
         assertThat(invite.get()).isZero();
         var key = Identity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);
-        assertThat(output.toString()).contains("edge1 joined, with the key " + key);
+        assertThat(output.toString()).contains("edge1 joined with key " + key);
         var nodes = run(ExitCode.DONE, "nodes -o json --config %s/node.conf");
         assertThat(JsonSchemas.violations("nodes.schema.json", nodes)).isEmpty();
         assertThat(nodes).contains("\"recordKey\" : \"" + key);
 
         assertThat(run(ExitCode.DONE, "revoke " + key + " --config %s/node.conf"))
-                .contains("the key %s of edge1 is revoked".formatted(key), "selvedge invite edge1");
+                .contains("revoked key %s of edge1".formatted(key), "selvedge invite edge1");
 
         assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
                 .containsPattern("edge1 +revoked");
         assertThat(run(ExitCode.DONE, "revoke edge1 --config %s/node.conf"))
-                .contains("edge1 has no keys that count");
+                .contains("edge1 has no valid keys to revoke");
     }
 
     @Test
     void errorsSuggestNextStep() throws IOException {
         assertThat(run(ExitCode.USAGE, "revoke cloud1 --config %s/node.conf"))
-                .contains("first restore a backup of the authority");
+                .contains("First restore a backup of the authority");
         assertThat(run(ExitCode.NOT_FOUND, "revoke edge77 --config %s/node.conf"))
-                .contains("see 'selvedge nodes --config ");
+                .contains("run 'selvedge nodes --config ");
         assertThat(run(ExitCode.USAGE, "invite edge1 --valid soon --config %s/node.conf"))
-                .contains("write 30m, 12h or 2d");
+                .contains("use a value such as 30m, 12h or 2d");
         assertThat(run(ExitCode.USAGE, "join selvedge-join-YXNr --folder %s/edge1"))
-                .contains("copy all that 'selvedge invite' printed");
+                .contains("copy the entire token that 'selvedge invite' printed");
         assertThat(run(ExitCode.DONE, "invite --config %s/node.conf"))
-                .contains("nobody is invited");
+                .contains("there are no pending invitations");
     }
 
     /**

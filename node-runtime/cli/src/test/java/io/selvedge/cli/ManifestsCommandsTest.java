@@ -99,14 +99,14 @@ class ManifestsCommandsTest {
     void applyAndDeleteWaitForTheNodes() throws IOException {
         assertThat(run("apply", "-f", communitiesWithoutEdge4().toString())).as("%s", err).isZero();
         assertThat(out.toString())
-                .startsWith("tunnels -1 ~1, filter pairs -2; all 4 nodes concerned carry it\n")
+                .startsWith("tunnels -1 ~1, filter pairs -2; applied on all 4 affected nodes\n")
                 .containsPattern(": selvedge convergence [0-9a-f]+ --config " + demo.config())
                 .contains(": selvedge get --config " + demo.config());
 
         assertThat(run("delete", "community/line-2")).as("%s", err).isZero();
         assertThat(out.toString())
-                .contains("filter pairs -1; all ")
-                .contains("  - in communities.yaml: Community line-2 is gone\n");
+                .contains("filter pairs -1; applied on all ")
+                .contains("  - in communities.yaml: Community line-2 deleted\n");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("line-1")
                 .doesNotContain("line-2");
@@ -127,7 +127,8 @@ class ManifestsCommandsTest {
         var communities = DemoCloudNode.text("communities.yaml");
         assertThat(demo.manifests().resolve("mine.yaml")).doesNotExist();
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
-                .startsWith("# Who may talk to whom")
+                .startsWith("# ")
+                .startsWith(communities.substring(0, communities.indexOf('\n')))
                 .endsWith(communities.substring(communities.indexOf("---\n")));
         assertThat(run("get", "community", "line-1")).isZero();
         assertThat(out.toString()).contains("communities.yaml:5 ");
@@ -140,7 +141,7 @@ class ManifestsCommandsTest {
 
         assertThat(run("apply", "-f", file.toString())).isEqualTo(ExitCode.REFUSED.code());
         assertThat(err.toString())
-                .startsWith("selvedge: refused, and nothing was changed:\n  bad.yaml:5:9: ");
+                .startsWith("selvedge: the change was rejected and not applied:\n  bad.yaml:5:9: ");
         assertThat(demo.manifests().resolve("bad.yaml")).doesNotExist();
     }
 
@@ -151,10 +152,10 @@ class ManifestsCommandsTest {
 
         assertThat(run("get")).isZero();
         assertThat(out.toString())
-                .containsPattern("Community +line-1 +communities.yaml:5 +counts")
-                .containsPattern("Node +edge1 +nodes.yaml:23 +counts")
-                .containsPattern("Node +edge3 +nodes.yaml:\\d+ +as-before")
-                .containsPattern("Fabric +beijing +fabric.yaml:5 +counts");
+                .containsPattern("Community +line-1 +communities.yaml:5 +accepted")
+                .containsPattern("Node +edge1 +nodes.yaml:23 +accepted")
+                .containsPattern("Node +edge3 +nodes.yaml:\\d+ +last-good")
+                .containsPattern("Fabric +beijing +fabric.yaml:5 +accepted");
         assertThat(run("get", "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
         assertThat(run("get", "node", "edge9")).isEqualTo(ExitCode.NOT_FOUND.code());
@@ -163,7 +164,7 @@ class ManifestsCommandsTest {
         var all = directory.resolve("all.yaml");
         Files.writeString(all, out.toString());
         assertThat(execute("validate", all.toString())).isZero();
-        assertThat(out.toString()).contains("is a fabric, and good");
+        assertThat(out.toString()).contains("is a valid fabric configuration");
     }
 
     @Test
@@ -177,8 +178,8 @@ class ManifestsCommandsTest {
         assertThat(run("validate", file.toString())).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(
-                        "communities.yaml:14:13: spec.members[0]: no Node is named edge7; add its"
-                                + " manifest or take beijing.edge7 out\n");
+                        "communities.yaml:14:13: spec.members[0]: Node edge7 does not exist; add a"
+                                + " manifest for the Node or remove member beijing.edge7\n");
         assertThat(execute("validate", "../../examples/demo")).isZero();
     }
 

@@ -37,9 +37,9 @@ class PartialResultsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "status, awaited, carries",
-        "explain a b, unknown, holds",
-        "why-not a b, known so far, no link between"
+        "status, pending, healthy",
+        "explain a b, unknown, ' ok '",
+        "why-not a b, found so far, no broken link was found between"
     })
     void printsPartialResultBeforeCompleteResult(String typed, String first, String then)
             throws IOException {
@@ -58,7 +58,7 @@ class PartialResultsTest {
         assertThat(run(typed + " --no-wait")).isEqualTo(code);
         assertThat(screensWhileWaiting).isEmpty();
         assertThat(screen.toString())
-                .contains(typed.endsWith("json") ? "pending" : "not waited for: b");
+                .contains(typed.endsWith("json") ? "pending" : "did not wait for: b");
     }
 
     @Test
@@ -67,8 +67,8 @@ class PartialResultsTest {
         finalAnswer = ANSWER.formatted("\"c\"", "ok");
         assertThat(run("status")).isZero();
         assertThat(screen.toString())
-                .containsPattern("b +carries")
-                .contains("c has not answered", "! not every node");
+                .containsPattern("b +healthy")
+                .contains("c did not respond", "! not all nodes");
     }
 
     @Test
@@ -77,12 +77,12 @@ class PartialResultsTest {
                 "\"broken\":{\"from\":\"a\",\"to\":\"b\",\"link\":\"community\",\"message\":\"none\"},\"paths\":[{";
         partialAnswer =
                 partialAnswer.replace(
-                        "\"paths\":[{", broken + "\"problem\":\"b has yet to answer\",");
+                        "\"paths\":[{", broken + "\"problem\":\"b has not responded yet\",");
         finalAnswer = finalAnswer.replace("\"paths\":[{", broken);
 
         assertThat(run("why-not a b")).isOne();
 
-        assertThat(screen.toString()).containsOnlyOnce("breaks at").contains("changed nothing");
+        assertThat(screen.toString()).containsOnlyOnce("is broken at").contains("has not changed");
     }
 
     @Test

@@ -40,7 +40,7 @@ class SelvedgeTest {
         err.getBuffer().setLength(0);
         assertThat(run()).isEqualTo(2);
         assertThat(err.toString())
-                .startsWith("selvedge: name one of ")
+                .startsWith("selvedge: missing subcommand: specify one of ")
                 .contains("status")
                 .endsWith("; see 'selvedge --help'\n")
                 .doesNotContain("cds-train")

@@ -135,7 +135,7 @@ class AuditApiTest {
             assertThat(answer.body().get("problem").textValue())
                     .isEqualTo(
                             moment
-                                    + " is outside of the history, which spans 2026-11-22T10:00:00Z"
+                                    + " is outside the recorded history, which spans 2026-11-22T10:00:00Z"
                                     + " to 2026-11-22T10:10:00Z (now)");
             assertValid(path, answer);
         }

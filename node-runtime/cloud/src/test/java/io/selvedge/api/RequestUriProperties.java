@@ -39,7 +39,7 @@ class RequestUriProperties {
     @Example
     void rejectsOverlongUri() {
         var request = "/v1/history?name=" + "x".repeat(RequestUri.LENGTH_MAX);
-        assertThat(api.get(request).body().get("problem").textValue()).contains("ask less");
+        assertThat(api.get(request).body().get("problem").textValue()).contains("shorten it");
     }
 
     /** The in-memory audit trail of this test accepts any year, but a database does not. */
@@ -48,7 +48,7 @@ class RequestUriProperties {
         var answer = api.get(target);
 
         assertThat(answer.status()).isEqualTo(ApiResponse.BAD_REQUEST);
-        assertThat(answer.body().get("problem").textValue()).contains("a year from 1970 to 9999");
+        assertThat(answer.body().get("problem").textValue()).contains("the year must be between 1970 and 9999");
     }
 
     @Provide

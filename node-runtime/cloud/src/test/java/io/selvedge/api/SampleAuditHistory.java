@@ -43,7 +43,7 @@ public final class SampleAuditHistory {
                                 "shop/till",
                                 new AuditFact.OfService(
                                         List.of("10.96.7.7"), List.of("TCP 80"), 2)),
-                        tunnel(1, 60, TunnelHealth.PLANNED, "planned", "the tunnel is planned"),
+                        tunnel(1, 60, TunnelHealth.PLANNED, "planned", "tunnel planned"),
                         tunnel(
                                 2,
                                 120,
@@ -74,24 +74,24 @@ public final class SampleAuditHistory {
                     """
                     {"status":200,"body":{"nodes":[
                     {"node":"edge1","current":true,"health":"healthy","healthy":2,"tunnels":2,
-                    "unresponsive":[],"errors":[],"warnings":["edge3 is reached by the relay"],"problem":null},
+                    "unresponsive":[],"errors":[],"warnings":["traffic to edge3 is relayed"],"problem":null},
                     {"node":"edge2","current":false,"health":"degraded","healthy":1,"tunnels":2,
-                    "dropped":4711,"unresponsive":["edge3"],"errors":["cni: no such folder"],"warnings":[],"problem":null},
+                    "dropped":4711,"unresponsive":["edge3"],"errors":["cni: no such directory"],"warnings":[],"problem":null},
                     {"node":"edge3","current":false,"health":"unknown","healthy":0,"tunnels":0,
-                    "unresponsive":[],"errors":[],"warnings":[],"problem":"edge3 does not answer"}],
+                    "unresponsive":[],"errors":[],"warnings":[],"problem":"edge3 did not respond"}],
                     "communities":{"line-1":["edge1","edge2"]}}}
                     """;
             case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
  "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
- "address":"10.244.2.7:8080","verdict":"chosen","why":"by a tunnel, within 4 ms","since":""}]}]}}
+ "address":"10.244.2.7:8080","verdict":"chosen","why":"through a tunnel, round trip up to 4 ms","since":""}]}]}}
 """;
             case DiagnosticsRequest.Resolve _ ->
 """
 {"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
- "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; of this site"}]}}
+ "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; in the same site"}]}}
 """;
             case DiagnosticsRequest.Convergence(var change) -> convergenceReply(change != null);
             default ->
@@ -110,7 +110,7 @@ public final class SampleAuditHistory {
         var appliedNode =
                 """
                 {"node":"edge1","site":"plant-a","state":"healthy","desired":"5e1f0c3a9b7d2e46",
-                "healthy":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
+                "applied":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
                 "toKernelSeconds":0.3125,"toHealthySeconds":2.5,"why":null},
                 """;
         return """
@@ -123,8 +123,8 @@ public final class SampleAuditHistory {
         "toKernel":{"changes":0,"p50Seconds":null,"p99Seconds":null},
         "toHealthy":{"changes":0,"p50Seconds":null,"p99Seconds":null}}],
         "nodes":[%s{"node":"edge2","site":"plant-b","state":"unknown","desired":"5e1f0c3a9b7d2e46",
-        "healthy":null,"since":null,"toKernelSeconds":null,"toHealthySeconds":null,
-        "why":"edge2 does not answer"}]}}
+        "applied":null,"since":null,"toKernelSeconds":null,"toHealthySeconds":null,
+        "why":"edge2 did not respond"}]}}
         """
                 .formatted(forOneChange ? appliedNode : "");
     }
@@ -134,18 +134,18 @@ public final class SampleAuditHistory {
             return """
             {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/3"],
             "broken":null,"paths":[{"from":"%1$s","to":"%2$s","links":[],"problem":null},
-            {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
+            {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s did not respond"}]}}
             """
                     .formatted(from, to);
         }
         var link =
-                "\"link\":\"path\",\"state\":\"broken\",\"message\":\"none for 12 s\","
-                        + "\"records\":[],\"fix\":\"see that it runs\"";
+                "\"link\":\"path\",\"state\":\"failed\",\"message\":\"no path for 12 s\","
+                        + "\"records\":[],\"fix\":\"check that the node is running\"";
         return """
         {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/2"],
         "broken":{"from":"%1$s","to":"%2$s",%3$s},
         "paths":[{"from":"%1$s","to":"%2$s","links":[{%3$s}],"problem":null},
-        {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
+        {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s did not respond"}]}}
         """
                 .formatted(from, to, link);
     }
@@ -184,7 +184,7 @@ public final class SampleAuditHistory {
                 0,
                 null,
                 "declared",
-                name + " is wanted",
+                name + " added to the fabric",
                 new FactChange("desired", fact),
                 name);
     }
@@ -196,7 +196,7 @@ public final class SampleAuditHistory {
                 0,
                 null,
                 "declared",
-                "it is wanted",
+                "declared",
                 new FactChange("desired", fact),
                 null);
     }

@@ -26,7 +26,7 @@ class ManifestInputTest {
 
     @Test
     void rejectsEmptyStandardInput() {
-        assertThatThrownBy(this::pipe).hasMessageContaining("standard input has no manifests");
+        assertThatThrownBy(this::pipe).hasMessageContaining("standard input is empty or not valid UTF-8");
     }
 
     /**

@@ -73,12 +73,12 @@ class ManifestRemovalTest {
                 """;
         assertThatThrownBy(() -> ManifestRemoval.of("node/b", snapshot(list)))
                 .hasMessage(
-                        "Node b shares its document with others: take it out of a.yaml, line 5, and apply"
-                                + " that");
+                        "cannot delete Node b automatically, because it shares a YAML document with other"
+                                + " objects; remove it from a.yaml at line 5 and apply that file");
         assertThatThrownBy(() -> ManifestRemoval.of("node/c", snapshot(list)))
-                .hasMessageContaining("no file declares the Node c");
+                .hasMessageContaining("Node c not found in any manifest");
         assertThatThrownBy(() -> ManifestRemoval.of("b.yaml", snapshot(list)))
-                .hasMessageContaining("reads no file b.yaml, but a.yaml");
+                .hasMessageContaining("b.yaml not found; the existing files are: a.yaml");
     }
 
     @Test
@@ -98,7 +98,7 @@ class ManifestRemovalTest {
         assertThatThrownBy(() ->
                         ManifestRemoval.ofAll(
                                 snapshot(COMMUNITIES), snapshot(COMMUNITIES.substring(second))))
-                .hasMessageContaining("no file declares the Community a");
+                .hasMessageContaining("Community a not found in any manifest");
         assertThatThrownBy(() ->
                         ManifestRemoval.ofAll(
                                 snapshot(COMMUNITIES + "---\n{"), snapshot(COMMUNITIES)))
@@ -116,7 +116,7 @@ class ManifestRemovalTest {
                         ManifestRemoval.ofAll(
                                 snapshot(COMMUNITIES),
                                 snapshot(COMMUNITIES + "---\n" + COMMUNITIES)))
-                .hasMessageContaining("Community a is declared once more");
+                .hasMessageContaining("Community a is declared a second time");
     }
 
     @Test

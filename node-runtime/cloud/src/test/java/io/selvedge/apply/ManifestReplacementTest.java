@@ -103,7 +103,7 @@ class ManifestReplacementTest {
         assertThatThrownBy(() ->
                         ManifestReplacement.of(
                                 ManifestChange.put("b.yaml", node.getBytes(UTF_8)), snapshot(list)))
-                .hasMessageContaining("Node b stands at all.yaml:5 already");
+                .hasMessageContaining("cannot replace Node b at all.yaml:5");
     }
 
     @Test

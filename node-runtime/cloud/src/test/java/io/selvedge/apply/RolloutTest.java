@@ -82,15 +82,15 @@ class RolloutTest {
         assertThat(checks).hasSize(1);
         assertThat(outcome.change()).isEqualTo(desiredHash(change));
         assertThat(outcome.message())
-                .contains("tunnels", "filter pairs -2", "nodes concerned carry it");
+                .contains("tunnels", "filter pairs -2", "applied on all", "affected nodes");
         assertThat(outcome.problems()).containsExactly("the node edge9 has no keys");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
         assertThat(progress.toString().lines())
                 .first()
-                .isEqualTo("waiting for the authority to take it");
+                .isEqualTo("waiting for the authority to accept the change");
         assertThat(progress.toString())
-                .contains("0 of 4 nodes carry it; waiting for cloud1, edge1, edge2, edge4");
+                .contains("0 of 4 nodes have applied the change; waiting for cloud1, edge1, edge2, edge4");
     }
 
     @Test
@@ -101,13 +101,13 @@ class RolloutTest {
         assertRejected(
                 change,
                 ExitCode.REFUSED,
-                "communities.yaml:14:28: spec.members[1]: 'edge3' is not cluster.node; write it as beijing.edge3");
+                "communities.yaml:14:28: spec.members[1]: 'edge3' is not in the form cluster.node; write it as beijing.edge3");
         assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
 
         assertRejected(
                 ProposedChange.of(location, null, "node/edge1"),
                 ExitCode.REFUSED,
-                "as other files would then be wrong:\n  communities.yaml:7:13: spec.members[0]: no Node is named edge1");
+                "because it would make other files invalid:\n  communities.yaml:7:13: spec.members[0]: Node edge1 does not exist");
         assertThat(demo.manifests().resolve("nodes.yaml"))
                 .hasContent(DemoCloudNode.text("nodes.yaml"));
     }
@@ -123,7 +123,7 @@ class RolloutTest {
                 metadata: { name: edge8, labels: { node-role.kubernetes.io/plant: "" } }
                 spec: { podCIDRs: [10.244.8.0/24] }
                 """);
-        var expectedNote = "cloud nodes, as they have no label node-role.kubernetes.io/edge: edge8";
+        var expectedNote = "these nodes have no node-role.kubernetes.io/edge label and are treated as cloud nodes: edge8";
         assertThat(ProposedChange.of(location, nodes, null).notes()).containsExactly(expectedNote);
         assertThat(ValidationResult.standalone(nodes).notes()).containsExactly(expectedNote);
         assertThat(ValidationResult.standalone(demo.manifests()).notes()).isEmpty();
@@ -167,7 +167,7 @@ class RolloutTest {
         checks.add(all("healthy"));
         var withUnresponsiveEdge = new ArrayList<>(all("healthy"));
         withUnresponsiveEdge.removeIf(node -> "edge1".equals(node.get("node")));
-        withUnresponsiveEdge.add(Map.of("node", "edge1", "problem", "does not answer"));
+        withUnresponsiveEdge.add(Map.of("node", "edge1", "problem", "did not respond"));
         checks.add(withUnresponsiveEdge);
 
         assertThatThrownBy(() -> rollout(1).apply(change))
@@ -175,17 +175,17 @@ class RolloutTest {
                         CommandException.class,
                         lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
                 .hasMessageContaining(
-                        "behind are edge1 (does not answer); see: selvedge convergence "
+                        "pending: edge1 (did not respond); for details, run: selvedge convergence "
                                 + desiredHash(change));
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
 
         var again = ProposedChange.of(location, directory.resolve("communities.yaml"), null);
-        assertThatThrownBy(() -> rollout(1).apply(again)).hasMessageContaining("behind are edge1");
+        assertThatThrownBy(() -> rollout(1).apply(again)).hasMessageContaining("pending: edge1");
 
         checks.add(all("healthy"));
-        assertThat(rollout(10).apply(again).message()).endsWith("nodes concerned carry it");
-        assertThat(rollout(10).apply(again).message()).doesNotContain("concerned");
+        assertThat(rollout(10).apply(again).message()).matches("(?s).*applied on all \\d+ affected nodes");
+        assertThat(rollout(10).apply(again).message()).doesNotContain("affected");
     }
 
     @Test
@@ -194,7 +194,7 @@ class RolloutTest {
 
         var outcome = rollout(0).apply(ProposedChange.of(location, null, "communities.yaml"));
 
-        assertThat(outcome.message()).contains("nobody was waited for");
+        assertThat(outcome.message()).contains("did not wait for nodes");
         assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
         assertThat(new PendingNodes(location.directories().pendingNodes()).nodes())
                 .as("nodes that the next rollout must wait for")

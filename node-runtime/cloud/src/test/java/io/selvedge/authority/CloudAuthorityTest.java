@@ -157,7 +157,7 @@ class CloudAuthorityTest {
                                 .untilAsserted(() ->
                                         assertThat(get("/v1/status"))
                                                 .contains(
-                                                        "node edge2 is registered with a key of another node")));
+                                                        "node edge2 is registered with a key that belongs to a different host")));
     }
 
     @Test

@@ -100,7 +100,7 @@ class EnrollmentTest {
         assertThat(enrolled.problems())
                 .singleElement()
                 .asString()
-                .contains("node edge2", "register it again");
+                .contains("node edge2", "register its keys again");
     }
 
     @Test

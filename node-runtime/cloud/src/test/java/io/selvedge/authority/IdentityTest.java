@@ -64,7 +64,7 @@ class IdentityTest {
         RecordBundleFile.write(enrollment.resolve("records"), List.of(trust, grant(node)));
         assertThatThrownBy(() -> Identity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("enrol the node again");
+                .hasMessageContaining("enroll the node again");
     }
 
     @Test
@@ -72,7 +72,7 @@ class IdentityTest {
         Files.delete(enrollment.resolve("root.pub"));
         assertThatThrownBy(() -> Identity.load(enrollment))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("root.pub is missing; enrol the node again");
+                .hasMessageContaining("root.pub is missing; enroll the node again");
     }
 
     private SignedRecord grant(RecordKeys writer) {

@@ -150,7 +150,7 @@ class IntentControllerTest {
                             .singleElement()
                             .asString()
                             .startsWith(
-                                    "communities.yaml:14:13: spec.members[0]: 'edge3' is not cluster.node");
+                                    "communities.yaml:14:13: spec.members[0]: 'edge3' is not in the form cluster.node");
 
                     Files.writeString(communities, text);
                     await().atMost(Duration.ofSeconds(20)).until(() -> problems.get().isEmpty());
@@ -178,7 +178,7 @@ class IntentControllerTest {
                     assertThat(status.get().problems())
                             .singleElement()
                             .asString()
-                            .endsWith("what was wanted before stays");
+                            .endsWith("the previous desired state stays in effect");
                     assertThat(newRecords(reconciler, before))
                             .anyMatch(IntentControllerTest::isRevocation);
                 });

@@ -19,7 +19,7 @@ class JournalMonitorTest {
         assertThat(faults.active()).isEmpty();
 
         new JournalMonitor(() -> Path.of("/proc"), faults).check(); // /proc never has free space
-        assertThat(faults.active().get("journal")).contains("make room");
+        assertThat(faults.active().get("journal")).contains("free some space");
     }
 
     @Test

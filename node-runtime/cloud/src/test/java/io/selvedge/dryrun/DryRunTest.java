@@ -90,7 +90,7 @@ class DryRunTest {
         community("line", 1, 3);
         var forecast = forecast(now, intent());
 
-        var byRelay = "community line; no direct way known, so by relay";
+        var byRelay = "community line; relayed because no direct path is known";
         assertThat(forecast.tunnels())
                 .contains(
                         new TunnelChange(Action.REMOVE, "n1", "n2", byRelay),
@@ -136,7 +136,7 @@ class DryRunTest {
 
         assertThat(forecast.nodes())
                 .singleElement()
-                .hasToString("NodeChange[turn=comes, name=n4, says=edge at s4, pods 10.0.4.0/24]");
+                .hasToString("NodeChange[action=add, name=n4, message=edge at s4, pods 10.0.4.0/24]");
         assertThat(forecast.unenrolled()).containsExactly("n4");
         assertThat(forecast.affectedNodes()).contains("n1").doesNotContain("n4");
         assertThat(forecast.resourceChanges()).containsKey("n4");

@@ -98,7 +98,7 @@ class CertificateRenewerTest {
 
         now = Instant.now();
         ownCertificate("node1").checkExpiry();
-        assertThat(faults.active().get("certificate")).contains("ran out at", "its tunnels stay");
+        assertThat(faults.active().get("certificate")).contains("expired at", "tunnels are not affected");
         unreachable.clear();
         assertThat(round()).containsExactly("node1");
         assertThat(faults.active()).isEmpty();
@@ -155,22 +155,22 @@ class CertificateRenewerTest {
         for (var line :
                 List.of(right.line(edge, authority.issuer()), forged, CertificateRenewal.PREFIX)) {
             assertThat(ownCertificate("node1").install(line))
-                    .endsWith("no authority has signed it");
+                    .endsWith("the renewal is not signed by a trusted authority");
         }
         assertThat(
                         ownCertificate("node0")
                                 .install(right.line(authority.signer(), authority.issuer())))
-                .endsWith("it is of another key");
+                .endsWith("the certificate is not for this node's key");
 
         var other = CertificateAuthority.create("beijing", now, new SecureRandom());
         var smuggled =
                 new CertificateRenewal(
                         right.certificate(), List.of(ca.getFirst(), other.certificate()));
         assertThat(ownCertificate("node1").install(smuggled.line(authority.signer(), other)))
-                .endsWith("no CA that it believes has signed it");
+                .endsWith("the renewal is not signed by a CA that the node trusts");
         AtomicFile.writeSecret(authority.path().resolve("ca.key"), other.keyPem());
         AtomicFile.writeSecret(authority.path().resolve("ca.crt"), other.certificatePem());
-        assertThatThrownBy(this::round).hasMessageContaining("other CAs than this node believes");
+        assertThatThrownBy(this::round).hasMessageContaining("do not match the CAs that this node trusts");
     }
 
     /**

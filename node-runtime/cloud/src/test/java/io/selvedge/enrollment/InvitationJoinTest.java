@@ -179,7 +179,7 @@ class InvitationJoinTest {
         assertThat(joined)
                 .filteredOn(outcome -> !outcome.equals("joined"))
                 .hasSize(2)
-                .allMatch(outcome -> outcome.contains("was used already"));
+                .allMatch(outcome -> outcome.contains("was already used"));
     }
 
     @Test
@@ -188,11 +188,11 @@ class InvitationJoinTest {
 
         assertThatThrownBy(() -> join(of(invitation, "edge2", invitation.secret()), "other-name"))
                 .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("no invitation of edge2 has this secret");
+                .hasMessageContaining("no invitation for edge2 matches this secret");
         assertThatThrownBy(
                         () -> join(of(invitation, "edge1", Bytes.of(new byte[16])), "other-secret"))
                 .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("no invitation of edge1 has this secret");
+                .hasMessageContaining("no invitation for edge1 matches this secret");
         invite("edge1");
         assertThatThrownBy(() -> join(invitation, "replaced"))
                 .isInstanceOf(JoinRejectedException.class);
@@ -200,7 +200,7 @@ class InvitationJoinTest {
         now.set(now.get().plus(HOUR));
         assertThatThrownBy(() -> join(late, "late"))
                 .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("ended at")
+                .hasMessageContaining("expired at")
                 .hasMessageContaining("selvedge invite edge2");
         assertThat(enrollment.authority().registrations().resolve("edge1.properties"))
                 .doesNotExist();
@@ -224,7 +224,7 @@ class InvitationJoinTest {
         var text = Files.readString(nodes);
         Files.writeString(nodes, text.replace("name: edge1\n", "name: edge8\n"));
         assertThatThrownBy(() -> join(invitation, "edge1"))
-                .hasMessageContaining("declares no node edge1")
+                .hasMessageContaining("does not declare node edge1")
                 .hasMessageContaining("add the node");
 
         Files.writeString(nodes, text);
@@ -244,7 +244,7 @@ class InvitationJoinTest {
 
         assertThatThrownBy(() -> join(at(invitation, listener.port()), "edge1"))
                 .isInstanceOf(ConnectException.class)
-                .hasMessageContaining("another server answers");
+                .hasMessageContaining("the server's public key does not match");
 
         assertThat(invitationState("edge1").usedBy()).isNull();
         assertThat(temp.resolve("edge1")).doesNotExist();
@@ -285,7 +285,7 @@ class InvitationJoinTest {
         assertThatThrownBy(() ->
                         new JoinRegistrar(enrollment, now::get)
                                 .admit(request(invitation, node, other)))
-                .hasMessageContaining("does not prove");
+                .hasMessageContaining("did not prove");
 
         assertThat(invitationState("edge1").usedBy()).isNull();
     }
@@ -302,10 +302,10 @@ class InvitationJoinTest {
 
     @Test
     void invitesOnlyDeclaredNodesWithoutKeys() throws IOException {
-        assertThatThrownBy(() -> invite("edge77")).hasMessageContaining("declares no node edge77");
+        assertThatThrownBy(() -> invite("edge77")).hasMessageContaining("does not declare node edge77");
         assertThatThrownBy(() -> invite("edge4")).hasMessageContaining("selvedge revoke edge4");
         assertThatThrownBy(() -> issuer().invite("edge1", Duration.ofDays(31), now.get()))
-                .hasMessageContaining("30 days at most");
+                .hasMessageContaining("at most 30 days");
         assertThat(enrollment.authority().invitations().all()).isEmpty();
     }
 
@@ -338,7 +338,7 @@ class InvitationJoinTest {
         assertThatThrownBy(() -> enrollment.revoke("edge4")).hasMessageContaining("try again");
 
         assertThatThrownBy(() -> join(invite("edge4"), "again"))
-                .hasMessageContaining("has not said yet", "selvedge revoke edge4");
+                .hasMessageContaining("is still pending", "selvedge revoke edge4");
 
         assertThat(enrollment.revoke("edge4")).isNotNull();
         assertThat(join(invite("edge4"), "later").name()).isEqualTo("edge4");
@@ -350,7 +350,7 @@ class InvitationJoinTest {
         for (int i = 0; i < FloodLimits.MAX_ENROLL_FAILURES; i++) {
             assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
         }
-        assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("wait a minute");
+        assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("try again in a minute");
         now.set(now.get().plus(Duration.ofMinutes(1)));
         assertThatThrownBy(() -> join(wrong, "guess")).hasMessageContaining("secret");
     }

@@ -122,11 +122,11 @@ class NodeEnrollmentTest {
         Files.move(directory("edge1"), temp.resolve("elsewhere"));
         assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("selvedge revoke edge1");
         assertThatThrownBy(() -> RootKeyDirectory.create(root.path(), RANDOM))
-                .hasMessageContaining("nothing is overwritten");
+                .hasMessageContaining("will not be overwritten");
         assertThatThrownBy(() ->
                         AuthorityDirectory.create(
                                 authority.path(), root.signer(), "beijing", RANDOM))
-                .hasMessageContaining("nothing is overwritten");
+                .hasMessageContaining("will not be overwritten");
 
         assertThat(registered("edge1")).isEqualTo(key);
         assertThat(NodeEnrollment.isIncomplete(directory("edge1"))).isFalse();
@@ -135,7 +135,7 @@ class NodeEnrollmentTest {
     @Test
     void reportsErrorsBeforeGeneratingKeys() throws IOException {
         assertThatThrownBy(() -> enroll("edge1", "egde2"))
-                .hasMessageContaining("declares no node egde2, but cloud1, edge1");
+                .hasMessageContaining("does not declare node egde2 (declared nodes: cloud1, edge1");
         Files.writeString(temp.resolve("intent/bad.yaml"), "kind: [");
         assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("bad.yaml:1:8: is not YAML");
         Files.delete(temp.resolve("intent/bad.yaml"));
@@ -145,7 +145,7 @@ class NodeEnrollmentTest {
                 .hasMessageContaining("is named beijing")
                 .hasMessageContaining("an authority of shanghai");
         authority = new AuthorityDirectory(temp.resolve("none"));
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("'enroll authority' made");
+        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("created by 'selvedge enroll authority'");
 
         assertThat(temp.resolve("enrolled")).doesNotExist();
     }
@@ -161,7 +161,7 @@ class NodeEnrollmentTest {
                 authority.path().resolve("root.pub"),
                 Files.readString(other.path().resolve("root.pub")));
 
-        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("no node would believe");
+        assertThatThrownBy(() -> enroll("edge1")).hasMessageContaining("nodes would not trust the grant");
         assertThat(directory("edge1")).doesNotExist();
     }
 

@@ -36,7 +36,7 @@ class TokenAdmissionTest {
         assertThat(admission.verify(request("present")).node()).isEqualTo("node1");
         assertThatThrownBy(() -> admission.verify(request("previous")))
                 .isInstanceOf(JoinRejectedException.class)
-                .hasMessageContaining("made anew needs a new token");
+                .hasMessageContaining("a recreated Node needs a new token");
     }
 
     private static JoinRequest request(String token) {

@@ -27,7 +27,7 @@ class UsedTokensTest {
                 .as("repeating a request with the same token")
                 .isEqualTo(full);
         assertThatThrownBy(() -> full.with(token(9), key, Instant.EPOCH))
-                .hasMessageContaining("within a day");
+                .hasMessageContaining("token joins per day");
         assertThat(full.with(token(9), key, Instant.EPOCH.plus(Duration.ofDays(1))).uses())
                 .hasSize(UsedTokens.MAX_JOINS_PER_DAY + 1);
     }
@@ -36,7 +36,7 @@ class UsedTokensTest {
     void rejectsTokenIssuedBeforePolicyCutoff() {
         var policy = new TokenPolicy(Instant.EPOCH.plusSeconds(1), Set.of());
         assertThatThrownBy(() -> policy.after(token(0), Set.of(), Set.of()))
-                .hasMessageContaining("take a later one");
+                .hasMessageContaining("use a newer token");
     }
 
     private static BoundToken token(int number) {

@@ -65,12 +65,12 @@ class AuthoritySettingsTest {
                         new ClusterSource(new ApiAccess(null), IntentKind.withoutServices(), 0.1));
         assertThatThrownBy(
                         () -> load("selvedge.node.intent { kubernetes = /k, folder = /f, " + rest))
-                .hasMessageContaining("keep one of the two");
+                .hasMessageContaining("remove one of them");
         assertThatThrownBy(() ->
                         load(
                                 "selvedge.node.authority.removal-limit = 10\nselvedge.node.intent { kubernetes = /k, "
                                         + rest))
-                .hasMessageContaining("removal-limit is 10.0: write a part, from 0 to 1");
+                .hasMessageContaining("removal-limit 10.0: use a fraction from 0 to 1");
     }
 
     @Test

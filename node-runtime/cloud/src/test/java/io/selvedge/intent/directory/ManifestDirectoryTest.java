@@ -87,7 +87,7 @@ public class ManifestDirectoryTest {
                         "node: cloud1",
                         "node: cloud9",
                         "spec.connectors[0].node",
-                        "no Node is named cloud9"),
+                        "Node cloud9 does not exist"),
                 inconsistentEdit(
                         "fabric.yaml",
                         "node: cloud1",
@@ -99,13 +99,13 @@ public class ManifestDirectoryTest {
                         "beijing.edge3",
                         "beijing.edge9",
                         "spec.members[0]",
-                        "no Node is named edge9"),
+                        "Node edge9 does not exist"),
                 inconsistentEdit(
                         "communities.yaml",
                         "beijing.edge3",
                         "tianjin.edge3",
                         "spec.members[0]",
-                        "of cluster tianjin"),
+                        "belongs to cluster tianjin"),
                 inconsistentEdit(
                         "communities.yaml", "line-2", "line-1", "metadata.name", "already"),
                 inconsistentEdit(
@@ -189,7 +189,7 @@ public class ManifestDirectoryTest {
                 Files.readString(directory.resolve("fabric.yaml")).replace("beijing", "other");
         Files.writeString(directory.resolve("second.yaml"), second);
         var two = (IntentResult.Rejected) new ManifestDirectory(directory).read();
-        assertThat(two.errors()).extracting(ManifestError::fix).containsExactly("keep exactly one");
+        assertThat(two.errors()).extracting(ManifestError::fix).containsExactly("declare exactly one Fabric");
 
         Files.delete(directory.resolve("second.yaml"));
         Files.delete(directory.resolve("fabric.yaml"));
@@ -233,12 +233,12 @@ public class ManifestDirectoryTest {
         Files.writeString(file, "#".repeat(YamlField.LENGTH_MAX));
         assertThat(new ManifestDirectory(directory).read().errors())
                 .singleElement()
-                .matches(error -> error.problem().equals("declares nothing"));
+                .matches(error -> error.problem().equals("contains no objects"));
 
         Files.writeString(file, "#".repeat(YamlField.LENGTH_MAX + 1));
         assertThat(new ManifestDirectory(directory).read().errors())
                 .singleElement()
-                .hasToString("long.yaml:1:1: is longer than 4 MiB; make several files of it");
+                .hasToString("long.yaml:1:1: is larger than 4 MiB; split it into several files");
         assertThatThrownBy(() -> ManifestObject.of(file)).hasMessageContaining("4 MiB");
     }
 

@@ -80,7 +80,7 @@ class IntentCacheTest {
                 .singleElement()
                 .asString()
                 .startsWith(
-                        "nodes: 3 of 20 are gone at once, and stay as they were: node1, node2,");
+                        "nodes: 3 of 20 objects were deleted at once, so their last known state remains in effect: node1, node2,");
 
         confirm(errors().getFirst(), 91);
         assertThat(frozenNodes()).isEmpty();
@@ -169,7 +169,7 @@ class IntentCacheTest {
         assertThat(errors())
                 .singleElement()
                 .asString()
-                .startsWith("nodes: the API server knows less than before");
+                .startsWith("nodes: the API server has lost changes");
 
         // The kubelet updates its Node, which raises the resource version.
         cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
@@ -216,7 +216,7 @@ class IntentCacheTest {
             assertThat(frozenNodes()).containsExactly("node1", "node2");
             assertThat(desiredNodes()).hasSize(18);
             var error = errors().getFirst();
-            assertThat(error).startsWith("nodes: the API server has what it had not before");
+            assertThat(error).startsWith("nodes: unexpected objects appeared on the API server");
 
             cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
             assertThat(frozenNodes()).containsExactly("node2");
@@ -291,8 +291,8 @@ class IntentCacheTest {
         cache.apply(IntentKind.NODE, list(120, nodes(1, 3)), now);
         cache.apply(IntentKind.SERVICE, list(120, services(3, 22)), now);
         assertThat(errors())
-                .anyMatch(error -> error.contains("stay as they were: shop/till1, shop/till2;"))
-                .anyMatch(error -> error.contains("do not count: shop/till21, shop/till22;"));
+                .anyMatch(error -> error.contains("remains in effect: shop/till1, shop/till2;"))
+                .anyMatch(error -> error.contains("are ignored: shop/till21, shop/till22;"));
 
         var before = errors().getFirst();
         cache.apply(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
@@ -309,8 +309,9 @@ class IntentCacheTest {
         assertThat(whole().declarations()).hasSize(2 + 2);
         assertThat(errors())
                 .containsExactly(
-                        "services: the right to list and watch services is missing, so these stay"
-                                + " as they were; 'kubectl apply -f deploy/chart/rbac' gives it");
+                        "services: no permission to list and watch services, so their last known state"
+                                + " remains in effect; run 'kubectl apply -f deploy/chart/rbac' to grant"
+                                + " the permission");
 
         cache.apply(IntentKind.SERVICE, list(12, services(1, 1)), now);
         assertThat(whole().declarations()).hasSize(2 + 1);

@@ -160,7 +160,7 @@ class KubernetesIntentSourceTest {
         assertThat(updates.getFirst())
                 .isInstanceOf(DeclaredObjects.Snapshot.class)
                 .asString()
-                .contains("the right to list and watch clusters.fabedge.io is missing");
+                .contains("no permission to list and watch clusters.fabedge.io");
     }
 
     @Test

@@ -73,7 +73,7 @@ class CloudAssemblyTest {
         assertThat(read.errors())
                 .singleElement()
                 .asString()
-                .contains("Node new has no address in Calico's overlay");
+                .contains("Node new has no address in the Calico overlay");
     }
 
     @ParameterizedTest
@@ -123,7 +123,7 @@ class CloudAssemblyTest {
         assertThat(read.errors())
                 .singleElement()
                 .asString()
-                .contains("more than edges can be told");
+                .contains("do not fit in the fabric settings");
         assertThat(cloud(read.intent()).pods()).hasSize(1_002);
     }
 

@@ -59,8 +59,8 @@ class EffectiveIntentTest {
         assertThat(errors)
                 .singleElement()
                 .hasToString(
-                        "node1.yaml:6:20: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length over 32;"
-                                + " write a length from 0 to 32");
+                        "node1.yaml:6:20: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length greater than 32;"
+                                + " use a prefix length from 0 to 32");
 
         restart();
         assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
@@ -140,7 +140,7 @@ class EffectiveIntentTest {
     void keepsConnectorWhileFabricReferencesIt() throws IOException {
         Files.delete(directory.resolve("node0.yaml"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
-        assertThat(errors).singleElement().matches(error -> error.problem().contains("is gone"));
+        assertThat(errors).singleElement().matches(error -> error.problem().contains("was deleted"));
 
         write("node0.yaml", SampleManifests.node(0).replace("/connector", "/edge"));
         assertThat(intent().fabric().connectors().keySet()).containsExactly("node0");
@@ -154,7 +154,7 @@ class EffectiveIntentTest {
         assertThat(members()).containsExactly("beijing.node1");
         assertThat(errors)
                 .singleElement()
-                .matches(e -> e.problem().contains("no Node is named node9"));
+                .matches(e -> e.problem().contains("Node node9 does not exist"));
     }
 
     @Test

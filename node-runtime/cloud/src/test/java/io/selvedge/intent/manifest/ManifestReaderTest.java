@@ -87,11 +87,11 @@ class ManifestReaderTest {
             delimiter = '|',
             textBlock =
                     """
-                    [100.71.0.0/16, fd71::/64] | is not one range; write one, of IPv4 or IPv6
-                    100.71.0.0/16,fd71::/64    | is not one range; write one, of IPv4 or IPv6
+                    [100.71.0.0/16, fd71::/64] | must be a single CIDR; specify one IPv4 or IPv6 CIDR
+                    100.71.0.0/16,fd71::/64    | must be a single CIDR; specify one IPv4 or IPv6 CIDR
                     fd71::/121                 | at least 256 addresses
                     100.71.0.0/25              | at least 256 addresses
-                    fe80::/64                  | that nothing else uses
+                    fe80::/64                  | an otherwise unused CIDR
                     """)
     void rejectsUnusableFabricCidr(String range, String problem) {
         assertThat(ManifestReader.read("a.yaml", fabric(range)).toString())
@@ -207,7 +207,7 @@ class ManifestReaderTest {
                     assertThat(rejection.key()).isEqualTo("Node edge1");
                     assertThat(rejection.error().line()).isEqualTo(11);
                     assertThat(rejection.error().problem())
-                            .contains("'10.99.2.3' has the port 4500");
+                            .contains("'10.99.2.3' is ignored because its port 4500");
                 });
 
         var fabric = FABRIC.replace("[10.99.1.2]", "['[2001:db8::1]:65536']");
@@ -246,7 +246,7 @@ class ManifestReaderTest {
             kind: Node
             metadata:
               name: edge1
-              uid: 5f0c                            # the source makes one up and keeps it
+              uid: 5f0c                            # optional; the source generates and stores a uid if it is missing
               labels: { node-role.kubernetes.io/edge: "" , selvedge.io/site: plant-a, topology.kubernetes.io/zone: cn-north-1a }
               annotations: { fabedge.io/node-public-addresses: "10.99.2.2" }
             spec: { podCIDRs: [10.244.1.0/24] }
@@ -282,7 +282,7 @@ class ManifestReaderTest {
                         "[10.244.1.0/24, 10.244/16]",
                         13,
                         "spec.podCIDRs[1]",
-                        "write it as 10.99.2.2"),
+                        "use a form such as 10.99.2.2"),
                 bad(NODE, "[10.244.1.0/24]", "[10.244.1.0]", 13, "spec.podCIDRs[0]", "/24"),
                 bad(NODE, "[10.244.1.0/24]", "[10.244.1.0/33]", 13, "spec.podCIDRs[0]", "32"),
                 bad(NODE, "[10.244.1.0/24]", "10.244.1.0/24", 13, "spec.podCIDRs", "a list"),
@@ -302,14 +302,14 @@ class ManifestReaderTest {
                         "node-role.kubernetes.io/connector: ''",
                         8,
                         "metadata.labels[\"node-role.kubernetes.io/connector\"]",
-                        "keep one"),
+                        "remove one of the two labels"),
                 bad(
                         NODE,
                         "10.99.2.2,",
                         "edge1_example,",
                         11,
                         "metadata.annotations[\"fabedge.io/node-public-addresses\"]",
-                        "write it as"),
+                        "use a form such as"),
                 bad(
                         NODE,
                         "10.99.2.2,",
@@ -334,15 +334,15 @@ class ManifestReaderTest {
                 bad(NODE, "kind: Node", "kind: List", 1, "items", "items: []"),
                 bad(NODE, "kind: Node", "kind: Pod", 2, "kind", "use Fabric, Node, Community"),
                 bad(NODE, "kind: Node", "kind: Noed", 2, "kind", "did you mean Node?"),
-                bad(NODE, "apiVersion: v1", "apiVersion: v2", 1, "apiVersion", "write v1"),
+                bad(NODE, "apiVersion: v1", "apiVersion: v2", 1, "apiVersion", "use v1"),
                 bad(NODE, "apiVersion: v1", "x: v1", 1, "apiVersion", "add it"),
-                bad(NODE, "spec:", "kind: Node\nspec:", 12, "kind", "keep one"),
+                bad(NODE, "spec:", "kind: Node\nspec:", 12, "kind", "remove one"),
                 bad(NODE, "  podCIDRs: [", "  podCIDRs: {", 13, "", "correct the syntax"),
                 bad(NODE, "spec:", "\tspec:", 12, "", "correct the syntax"),
                 bad(COMMUNITY, "beijing.edge1", "edge4", 4, "spec.members[0]", "CLUSTER.edge4"),
                 bad(COMMUNITY, "members:", "member:", 4, "spec.member", "did you mean members?"),
                 bad(COMMUNITY, "members: [beijing.edge1]", "", 4, "spec.members", "add it"),
-                bad(COMMUNITY, "fabedge.io/", "selvedge.io/", 1, "apiVersion", "write fabedge.io/"),
+                bad(COMMUNITY, "fabedge.io/", "selvedge.io/", 1, "apiVersion", "use fabedge.io/"),
                 bad(FABRIC, "beijing", "bei.jing", 3, "metadata.name", "63"),
                 bad(FABRIC, "spec:", "specs: {}\nspec:", 4, "specs", "remove it"),
                 bad(
@@ -359,9 +359,9 @@ class ManifestReaderTest {
                         7,
                         "spec.connectors[0].publicAddresses",
                         "at least one"),
-                bad(FABRIC, "connectors:", pools(16), 7, "spec.podPools[0].maskSize", "one node"),
-                bad(FABRIC, "connectors:", pools(33), 7, "spec.podPools[0].maskSize", "one node"),
-                bad("# x\n", "", "", 1, "", "remove the file"),
+                bad(FABRIC, "connectors:", pools(16), 7, "spec.podPools[0].maskSize", "each node's pod CIDR"),
+                bad(FABRIC, "connectors:", pools(33), 7, "spec.podPools[0].maskSize", "each node's pod CIDR"),
+                bad("# x\n", "", "", 1, "", "delete the file"),
                 bad("- x\n", "", "", 1, "", "a mapping"));
     }
 

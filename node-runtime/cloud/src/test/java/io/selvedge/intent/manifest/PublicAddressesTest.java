@@ -33,7 +33,7 @@ class PublicAddressesTest {
 
         assertThat(ManifestReader.read("a.yaml", fabric).rejections())
                 .hasSize(rejections)
-                .allMatch(each -> each.error().problem().contains("shares an address with cloud1"));
+                .allMatch(each -> each.error().problem().contains("shares a public address with cloud1"));
     }
 
     @ParameterizedTest

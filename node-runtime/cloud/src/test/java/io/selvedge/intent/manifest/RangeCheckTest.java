@@ -168,7 +168,7 @@ class RangeCheckTest {
                                         Objects.requireNonNull(loaded).intent(),
                                         keys,
                                         new TreeSet<>())))
-                .anyMatch(problem -> problem.startsWith("node node0 is granted nothing"));
+                .anyMatch(problem -> problem.startsWith("node node0 cannot get a new grant"));
         assertThat(new Enrollment.Result.Enrolled(reconciler.published(), List.of()).grants())
                 .extracting(NodeGrant::name)
                 .containsExactly("node1");

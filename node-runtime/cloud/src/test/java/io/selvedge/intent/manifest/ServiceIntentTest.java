@@ -225,8 +225,8 @@ class ServiceIntentTest {
 
     @ParameterizedTest
     @CsvSource({
-        "sessionAffinity: ClientIP, sessionAffinity: clientip, is no affinity",
-        "type: NodePort, type: ClusterIP, a Service of type ClusterIP has none"
+        "sessionAffinity: ClientIP, sessionAffinity: clientip, is not a valid session affinity",
+        "type: NodePort, type: ClusterIP, is not allowed for a Service of type ClusterIP"
     })
     void rejectsInvalidAffinityAndNodePortOnClusterIp(String right, String wrong, String problem) {
         assertThat(loaded(SERVICE.replace(right, wrong)).errors())
@@ -245,7 +245,7 @@ class ServiceIntentTest {
                 .extracting(ManifestError::problem)
                 .singleElement()
                 .asString()
-                .startsWith("nodePort 30080 is that of Service shop/desk");
+                .startsWith("nodePort 30080 is already used by Service shop/desk");
     }
 
     private static ServiceIntent till(IntentResult.Loaded loaded) {
@@ -269,7 +269,7 @@ class ServiceIntentTest {
                 .extracting(ManifestError::problem)
                 .singleElement()
                 .asString()
-                .startsWith("10.96.0.5 is the address of Service shop/desk, at all.yaml:");
+                .startsWith("address 10.96.0.5 is already used by Service shop/desk, declared at all.yaml:");
     }
 
     @Test
@@ -286,7 +286,7 @@ class ServiceIntentTest {
         assertThat(loaded.errors())
                 .extracting(ManifestError::problem)
                 .containsExactly(
-                        "2 services have an address outside of every service CIDR of this Fabric, as Service shop/desk with [10.97.0.7]");
+                        "2 services have an address outside the service CIDRs of this Fabric, for example Service shop/desk with [10.97.0.7]");
     }
 
     @Test
@@ -312,10 +312,10 @@ class ServiceIntentTest {
                     """
                     clusterIPs: [10.96.0.5]  | clusterIPs: [10.96.0.5, 10.96.0.6] | spec.clusterIPs[1]: is a second
                     port: 80                 | port: 80000                        | spec.ports[0].port: 80000 is out
-                    protocol: UDP            | protocol: udp                      | spec.ports[1]: 'udp' is no protocol
-                    Policy: Cluster          | Policy: local                      | write Cluster or Local
-                    labels: { app: till }    | annotations: { selvedge.io/nearest: rack } | 'rack' is no step of nearness
-                    timeoutSeconds: 60       | timeoutSeconds: -1                 | write a number from 1 to 86400
+                    protocol: UDP            | protocol: udp                      | spec.ports[1]: 'udp' is not a supported protocol
+                    Policy: Cluster          | Policy: local                      | use Cluster or Local
+                    labels: { app: till }    | annotations: { selvedge.io/nearest: rack } | 'rack' is not a topology level
+                    timeoutSeconds: 60       | timeoutSeconds: -1                 | use a number from 1 to 86400
                     """)
     void rejectsServiceWithInvalidField(String old, String now, String error) {
         assertThat(SERVICE).contains(old);

@@ -25,7 +25,7 @@ class YamlLimitsProperties {
 
         assertThat(error("[".repeat(atLimit) + "]".repeat(atLimit))).contains("must be a mapping");
         assertThat(error("[".repeat(atLimit + 1) + "]".repeat(atLimit + 1)))
-                .contains("a.yaml:1:65: is nested deeper than 64");
+                .contains("a.yaml:1:65: is nested more than 64 levels deep");
     }
 
     @Example
@@ -36,7 +36,7 @@ class YamlLimitsProperties {
         assertThat(error(atLimit + "---\n[a]")).contains("must be a mapping");
         assertThat(error(atLimit.replace("]", "a]"))).contains("has more than 200000 values");
         assertThat(error(withAliases)).contains("has more than 200000 values");
-        assertThat(error("x: &x [*x]")).contains("contains itself by the alias *x");
+        assertThat(error("x: &x [*x]")).contains("contains itself through the alias *x");
     }
 
     @Example

@@ -19,13 +19,13 @@ class OperatorTest {
 
     @ParameterizedTest
     @CsvSource({
-        "false, 3, '', CARRIES",
-        "false, 2, off, CARRIES_TO_LIVING",
-        "false, 2, on, AILS",
-        "false, 0, '', AILS",
-        "true, 2, off, CARRIES",
-        "true, 2, on, AILS",
-        "true, 1, off gone, CARRIES_TO_LIVING"
+        "false, 3, '', HEALTHY",
+        "false, 2, off, PEERS_OFFLINE",
+        "false, 2, on, DEGRADED",
+        "false, 0, '', DEGRADED",
+        "true, 2, off, HEALTHY",
+        "true, 2, on, DEGRADED",
+        "true, 1, off gone, PEERS_OFFLINE"
     })
     void classifiesNodeByHealthOfItsPeers(
             boolean connector,

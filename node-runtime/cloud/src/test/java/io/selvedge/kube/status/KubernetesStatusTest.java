@@ -68,7 +68,7 @@ class KubernetesStatusTest {
             status.updateIntent(fabric.declared(), fabric.assemble());
 
             await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isPresent());
-            assertThat(status.lastError().orElseThrow()).endsWith("may be old: slow down");
+            assertThat(status.lastError().orElseThrow()).endsWith("may be out of date: slow down");
             assertThat(requestCount).hasValue(3);
             statusCode.set(200);
             await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isEmpty());

@@ -120,7 +120,7 @@ class StatusDebouncerTest {
                 .singleElement()
                 .extracting(condition -> condition.value().message())
                 .asString()
-                .contains("no Node is named node9");
+                .contains("Node node9 does not exist");
         assertThat(readyCondition().value().status()).hasToString("True");
     }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "help",
         description = "Show help for a command. This is the same as the command's --help option.",
-        footer = {"  selvedge help", "  selvedge help install"})
+        footer = {"  selvedge help", "  selvedge help node install"})
 final class HelpCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
