@@ -59,7 +59,7 @@ class GitCheckoutTest {
         try (var current = GitCheckout.containing(directory)) {
             assertThatThrownBy(() -> current.selvedge("break"))
                     .isInstanceOf(LabException.class)
-                    .hasMessageContaining("'selvedge break' of " + current.name())
+                    .hasMessageContaining("'selvedge break' of build " + current.name())
                     .hasMessageEndingWith("it broke");
             assertThatThrownBy(() -> current.at("nowhere"))
                     .isInstanceOf(LabException.class)

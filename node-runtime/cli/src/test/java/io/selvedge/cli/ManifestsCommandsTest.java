@@ -122,7 +122,7 @@ class ManifestsCommandsTest {
         assertThat(out.toString()).contains("tunnels -1 ~1, filter pairs -2");
         assertThat(run("apply", "-f", file.toString())).as("%s", err).isZero();
         assertThat(out.toString())
-                .contains("  - in communities.yaml: Community line-1 is replaced\n");
+                .contains("  - in communities.yaml: Community line-1 replaced\n");
 
         var communities = DemoCloudNode.text("communities.yaml");
         assertThat(demo.manifests().resolve("mine.yaml")).doesNotExist();

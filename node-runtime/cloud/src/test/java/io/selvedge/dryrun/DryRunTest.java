@@ -136,7 +136,7 @@ class DryRunTest {
 
         assertThat(forecast.nodes())
                 .singleElement()
-                .hasToString("NodeChange[action=add, name=n4, message=edge at s4, pods 10.0.4.0/24]");
+                .hasToString("NodeChange[action=add, name=n4, description=edge at site s4, pod CIDRs 10.0.4.0/24]");
         assertThat(forecast.unenrolled()).containsExactly("n4");
         assertThat(forecast.affectedNodes()).contains("n1").doesNotContain("n4");
         assertThat(forecast.resourceChanges()).containsKey("n4");
