@@ -9,14 +9,11 @@ import io.selvedge.replication.trust.View;
 import java.util.SortedMap;
 
 /**
- * A snapshot of one node's view, plan and observed state, from which {@link Explainer} diagnoses
- * connectivity.
- *
+ * A snapshot of one node's trusted records, desired state and probe results, from which {@link Explainer} diagnoses connectivity.
  * @param paths the current path to each peer, by peer name
  * @param health the probe results of each peer, by peer name
  * @param faults the current local faults, by component name
- * @param millis the current time in milliseconds, on the clock that the timestamps in {@code paths}
- *     and {@code health} use
+ * @param millis the current time in milliseconds, on the clock that the timestamps in {@code paths} and {@code health} use
  */
 public record ExplainContext(
         View view,

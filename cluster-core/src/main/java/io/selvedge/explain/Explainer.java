@@ -305,8 +305,7 @@ public final class Explainer {
     }
 
     /**
-     * Returns the diagnosed cause of the missing tunnel, or a hint to retry while the diagnosis is
-     * still running. Guessing that the peer is down could send the operator to the wrong host.
+     * Returns the diagnosed cause of the missing tunnel, or a hint to retry while the diagnosis is still running. The method does not guess a cause, because a wrong guess such as "the peer is down" would make the operator investigate the wrong host.
      */
     private String missingTunnelCause() {
         var health = health();
@@ -379,9 +378,7 @@ public final class Explainer {
     }
 
     /**
-     * Adds the result of a check on the local host. The check is broken if the diagnosis found that
-     * packets are dropped at this step, or if the component has a fault and the peer is not
-     * healthy.
+     * Adds the result of a firewall or routing check on the local host. The check fails if the diagnosis found that packets are dropped at this step, or if the component has a fault and the peer is not healthy.
      */
     private void step(Link link, Step step, String component, Reason healthyReason) {
         var fault = fault();

@@ -16,9 +16,7 @@ public record Explanation(String from, String to, List<CheckResult> links) {
             "the cause is still being diagnosed: try again in a few seconds";
 
     /**
-     * Orders failed checks with the root cause first. A check that is known to block traffic comes
-     * before checks that only show its symptoms. Among symptoms, a check whose diagnosis is still
-     * running comes before one that only suggests a cause.
+     * Orders failed connectivity checks so that the most likely root cause is first. Checks that identify a cause come before checks that only report a symptom, such as unanswered probes. Among symptoms, those that are still being diagnosed come first.
      */
     public static final Comparator<CheckResult> BY_CAUSE =
             Comparator.comparing(CheckResult::isSymptom)
@@ -95,8 +93,7 @@ public record Explanation(String from, String to, List<CheckResult> links) {
         }
 
         /**
-         * Returns a copy marked as broken, for use when a live test has shown that packets are
-         * lost.
+         * Returns a copy of this check marked as failed, for use when a live test has shown that packets are lost.
          */
         public CheckResult asFailed() {
             return new CheckResult(

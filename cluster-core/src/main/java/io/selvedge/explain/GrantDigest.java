@@ -64,8 +64,7 @@ public final class GrantDigest {
     }
 
     /**
-     * Returns the nodes in the view {@code after} whose {@link #expectedOn} digest is affected by
-     * the changes since the view {@code before}.
+     * Returns the nodes whose {@link #expectedOn} digest may differ between the two views, because a setting, grant or Community that they should receive has changed.
      */
     public static SortedSet<Subject> affectedNodes(View before, View after) {
         var change = after.since(before);

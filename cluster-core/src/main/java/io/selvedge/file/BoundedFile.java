@@ -27,9 +27,10 @@ public final class BoundedFile {
     public static byte[] read(Path file, int maxBytes) throws IOException {
         try (var in = Files.newInputStream(file)) {
             var bytes = in.readNBytes(maxBytes);
-            if (bytes.length == maxBytes && in.read() >= 0) { // Check only at the limit, because a
-                // smaller file may have grown since the
-                // read.
+            if (bytes.length == maxBytes && in.read() >= 0) { // Test for more data only if the limit was
+                                                              // reached. Otherwise a small file that has
+                                                              // just grown would be reported as too
+                                                              // large.
 
                 throw new IOException(
                         ("%s exceeds the limit of %d bytes; check that it is the" + " correct file")

@@ -66,9 +66,7 @@ public final class SecretFile {
     }
 
     /**
-     * Removes group and other permissions from a file or directory that Selvedge created. Earlier
-     * versions left some of these open, and the operator should not have to fix them before a node
-     * can start.
+     * Removes group and other permissions from a file or directory that Selvedge created. Earlier versions created some files with such permissions, which would now prevent the node from starting.
      */
     public static Path makePrivate(Path path) throws IOException {
         if (!Files.isSymbolicLink(path)

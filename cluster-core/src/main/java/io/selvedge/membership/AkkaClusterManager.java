@@ -62,14 +62,12 @@ public final class AkkaClusterManager implements AutoCloseable {
     private static final Duration JOIN_RETRY_INTERVAL = Duration.ofSeconds(8);
 
     /**
-     * The Akka gossip interval while members are joining or leaving. Akka's own interval is long
-     * and gossip targets are random, but entities must wait until all members have seen the change.
+     * The shortened Akka gossip interval that is used while members are joining or leaving. Entities must wait until all members have seen the membership change, which takes too long at Akka's default interval.
      */
     private static final Duration FAST_GOSSIP_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The longest time for which gossip stays accelerated after a membership change. The limit is
-     * needed because an unresponsive member prevents convergence.
+     * The longest time for which Akka gossip stays accelerated after a membership change. Gossip never converges while a member is unresponsive, so without this limit it would stay accelerated.
      */
     private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
@@ -193,7 +191,8 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
         var servicePath = address(node) + "/user/" + RemoteQueryService.ACTOR_NAME;
         var endpoint = new InetSocketAddress(node.toInetAddress(), settings.port());
-        // The typed ask sets no sender in the envelope, and only that sender is authenticated.
+        // Use the classic ask, because the typed ask sets no sender in the Artery envelope. The
+        // receiver can authenticate only the envelope's sender.
         var reply =
                 Patterns.ask(
                         current.system().classicSystem().actorSelection(servicePath),
@@ -266,7 +265,8 @@ public final class AkkaClusterManager implements AutoCloseable {
         try {
             var system = ActorSystem.create(guardian(), SYSTEM, mailboxes.setup(config));
             var current = new RunningSystem(system, Cluster.get(system), System.nanoTime());
-            // Akka creates the manager on first use, which would fail while the system terminates.
+            // Create Akka's cluster manager actor now. Akka creates it on first use, which would
+            // fail if the system were terminating by then.
             var _ = current.cluster().manager();
             lastHealthyNanos = System.nanoTime();
             running = current;
@@ -282,8 +282,8 @@ public final class AkkaClusterManager implements AutoCloseable {
                                 return CompletableFuture.completedFuture(Done.getInstance());
                             });
             join();
-            // Queued so that a pending seed update runs first: both the join and the component's
-            // startup are slow.
+            // Queue the component's slow startup, so that a pending update of the seed nodes runs
+            // first and the join is not delayed.
             onThread(() -> startComponent(current));
         } catch (RuntimeException failed) {
             // Retry on any startup failure, such as a port in use or missing key stores.
@@ -453,7 +453,8 @@ public final class AkkaClusterManager implements AutoCloseable {
                     .classicSystem()
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
-            forceStopLater(terminating); // On a busy host the terminator may not be waiting yet.
+            forceStopLater(terminating); // Repeat later: on a busy host, the terminator may get the
+                                         // message before it is ready for it.
         }
     }
 }

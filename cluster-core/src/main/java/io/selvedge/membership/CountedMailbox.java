@@ -71,8 +71,7 @@ public final class CountedMailbox
         }
 
         /**
-         * Protects the two actors of Akka's typed cluster API. They log a stack trace for each
-         * message of an unexpected type, and any node can address them.
+         * Returns false for a message of an unexpected type to one of the two actors of Akka's typed cluster API. These actors log a stack trace for each such message, so any node could otherwise flood the log.
          */
         private static boolean accepts(ActorRef receiver, Object message) {
             return switch (receiver.path().name()) {

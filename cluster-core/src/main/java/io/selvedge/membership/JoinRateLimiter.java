@@ -24,8 +24,7 @@ final class JoinRateLimiter {
     private Set<String> cloud = Set.of();
 
     /**
-     * Exempts the given cloud nodes from the rate limit, because entities wait for these nodes to
-     * join.
+     * Exempts the given cloud nodes from the limit on join requests. The authority's entities wait for these nodes to join, so a delayed join would delay the entities too.
      */
     synchronized void exempt(List<IpAddress> nodes) {
         cloud = nodes.stream().map(AkkaHost::of).collect(Collectors.toSet());

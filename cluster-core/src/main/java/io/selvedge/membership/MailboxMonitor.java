@@ -50,7 +50,8 @@ public final class MailboxMonitor extends Setup {
                         Map.of(
                                 "akka.actor.default-mailbox.mailbox-type",
                                 type,
-                                // Used by Akka's internal actors, including the cluster daemon.
+                                // Akka's internal actors, including the cluster daemon, use the
+                                // following mailbox.
                                 "akka.actor.mailbox.unbounded-queue-based.mailbox-type",
                                 type,
                                 "akka.actor.typed.default-mailbox.mailbox-type",

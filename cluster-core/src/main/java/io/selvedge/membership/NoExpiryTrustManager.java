@@ -32,7 +32,8 @@ final class NoExpiryTrustManager extends X509ExtendedTrustManager {
         try {
             var parameters = new PKIXBuilderParameters(anchors, null);
             parameters.setDate(chain[0].getNotAfter());
-            parameters.setRevocationEnabled(false); // records handle revocation
+            parameters.setRevocationEnabled(false); // keys are revoked by signed records, not by
+                                                    // CRLs or OCSP
             var trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(new CertPathTrustManagerParameters(parameters));
             return (X509ExtendedTrustManager) trust.getTrustManagers()[0];

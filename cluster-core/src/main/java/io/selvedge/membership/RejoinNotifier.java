@@ -31,7 +31,7 @@ final class RejoinNotifier {
 
     static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
 
-    private static final String ACTOR_NAME = "rejoin";
+    private static final String ACTOR_NAME = "summons";
 
     private final Map<IpAddress, Long> notifiedAt = new HashMap<>();
 
@@ -63,8 +63,7 @@ final class RejoinNotifier {
     }
 
     /**
-     * Starts an actor that receives rejoin requests. The listener is called on an Akka thread with
-     * the unique address of the sender's incarnation.
+     * Starts an actor that receives rejoin requests from cloud nodes. The listener is called on an Akka thread with the sender's unique address, which changes whenever the sender's actor system restarts.
      */
     static void listen(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
         // Other nodes can send messages of any type, and these must not stop the actor.

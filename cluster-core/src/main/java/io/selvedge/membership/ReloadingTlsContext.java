@@ -31,7 +31,7 @@ public final class ReloadingTlsContext implements Supplier<SSLContext> {
     @Override
     public synchronized SSLContext get() {
         try {
-            var latest = Files.getLastModifiedTime(stores.keyStore()); // written last on renewal
+            var latest = Files.getLastModifiedTime(stores.keyStore()); // a renewal writes the key store last
             if (!latest.equals(lastModified)) {
                 context = TlsContexts.of(stores);
                 lastModified = latest;

@@ -41,9 +41,7 @@ public final class RemoteQueryService implements ClusterComponent {
     }
 
     /**
-     * A query from another node. Only the line is transmitted. The other fields are taken from the
-     * sender in Artery's envelope, which {@link ArteryTls} checks against the peer's certificate; a
-     * reply address inside the message could be forged.
+     * A text query from another node. Only {@code line} is transmitted, because a reply address inside the message could be forged. The other fields come from the sender in Artery's envelope, which {@link ArteryTls} checks against the peer's certificate.
      */
     record Query(IpAddress requester, String line, ActorRef<String> replyTo) {}
 

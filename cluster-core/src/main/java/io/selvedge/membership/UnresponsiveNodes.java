@@ -11,9 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks the nodes that did not answer their last query, so that further queries can fail fast.
- * Tunnels outlive the JVM, so the host of a stopped node rejects TCP connections immediately, but
- * Artery does not report that error. Thread-safe.
+ * Tracks the nodes that did not answer their last query, so that further queries can fail fast. When a node's process stops, its tunnels stay up and its host rejects TCP connections immediately. Akka Artery does not report that error, so this class opens its own TCP connection to detect it. Thread-safe.
  */
 final class UnresponsiveNodes {
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
@@ -45,7 +43,7 @@ final class UnresponsiveNodes {
         } catch (ConnectException refused) {
             answer.completeExceptionally(refused);
         } catch (IOException slow) {
-            // The query has its own timeout.
+            // Ignore the error: the query fails by its own timeout if the node does not answer.
         }
     }
 }

@@ -39,16 +39,14 @@ public record Cause(String rule, List<String> records) {
     }
 
     /**
-     * Marks a rule as describing state that the process found at startup, and that may therefore be
-     * older than the report.
+     * Prefixes a rule's text with "as found". The prefix means that the report describes a state that already existed, for example at startup, rather than a change that has just happened.
      */
     public static String found(String rule) {
         return FOUND_PREFIX + rule;
     }
 
     /**
-     * Returns whether the rule was marked with {@link #found}. The name avoids the prefix {@code
-     * is}, so that it is not serialized as a property.
+     * Returns whether this cause describes a state that already existed rather than a new change (see {@link #found}). The method name avoids the prefix {@code is}, so that it is not serialized as a property.
      */
     public boolean wasFound() {
         return rule.startsWith(FOUND_PREFIX);

@@ -4,10 +4,7 @@ package io.selvedge.model;
 
 /**
  * The header of a record: its type, subject, writer, scope and version.
- *
- * @param publication the number of the publication in which an authority published the record in
- *     its scope. It is compared with a {@link Payload.Roster} to decide whether the record is still
- *     live. 0 if rosters do not apply to the record.
+ * @param publication the number of the authority's publication round that wrote the record. The record is deleted if a {@link Payload.Roster} (a list of live records) from the same or a later round omits it. 0 if no roster can delete the record.
  */
 public record Header(
         RecordType type,
@@ -23,7 +20,9 @@ public record Header(
         }
     }
 
-    /** Creates a header without a publication number, so that no roster can delete the record. */
+    /**
+     * Creates a header with publication number 0, for a record that is not deleted when it is missing from an authority's roster (list of live records).
+     */
     public Header(
             RecordType type, Subject subject, RecordKey writer, Scope scope, Version version) {
         this(type, subject, writer, scope, version, 0);

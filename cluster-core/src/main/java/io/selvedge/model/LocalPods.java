@@ -8,12 +8,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A record in which a node lists the service pods that it actually runs and corrects outdated data
- * from the Kubernetes API. It overrides the API only for the pods that it lists, so an old record
- * from an unresponsive node cannot hide newer pods.
- *
- * @param unheard whether the node has been disconnected for so long that Kubernetes is assumed to
- *     consider it down
+ * A record in which a node lists the service pods that it actually runs, to correct outdated data from the Kubernetes API. The record overrides the API only for the pods that it lists, so an old record from an unresponsive node cannot hide newer pods.
+ * @param unheard whether the node has been disconnected from the cloud for so long that Kubernetes probably considers the node down
  */
 public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Payload {
     public static final LocalPods NONE = new LocalPods(new TreeSet<>(), false);
@@ -33,13 +29,11 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
     }
 
     /**
-     * The reported state of one pod address for one service. The natural order is consistent with
-     * {@code equals}, so sorted sets of entries are equal only if all fields match.
-     *
+     * The state that a node reports for one pod address of one service. The natural order is consistent with {@code equals}.
      * @param service the service, as {@code namespace/name}
-     * @param basis the service version on which the claim is based; data from the Kubernetes API
-     *     takes precedence only once it has a newer version
-     * @param since the time of the claim, in seconds of the node's wall clock
+     * @param claim the reported state of the pod
+     * @param basis the version of the service record that the node had when it reported this state; data from the Kubernetes API takes precedence only once it has a newer version
+     * @param since the time at which this state was first reported, in seconds of the node's wall clock
      */
     public record Entry(
             String service, String pod, IpAddress address, Claim claim, Version basis, long since)

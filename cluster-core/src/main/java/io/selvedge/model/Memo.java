@@ -28,7 +28,8 @@ public final class Memo<I, O> {
         var result = cached != null && cached.of().equals(input) ? cached.result() : compute.get();
         entries.put(
                 name,
-                new Entry<>(input, result)); // Also if equal, so that the old input can be freed.
+                new Entry<>(input, result)); // Store the input even if it equals the cached input,
+                                             // so that the old object can be freed.
         return result;
     }
 

@@ -224,8 +224,7 @@ public sealed interface Payload
         }
 
         /**
-         * Returns whether the node is a connector or can host the authority. Such nodes act for
-         * many other nodes and therefore have higher rate limits.
+         * Returns whether the node is a connector or can host the authority. Such nodes send traffic and records on behalf of many other nodes, so they have higher rate limits.
          */
         public boolean isConnectorOrAuthority() {
             return hasAuthority() || isConnector();
@@ -318,14 +317,15 @@ public sealed interface Payload
         }
 
         /**
-         * Creates the revocation for a removed node. The node's grant is deleted, so an authority
-         * that has lost its state can recover the node's name and address only from this record.
+         * Creates the revocation for a removed node, including the node's name and address. Removing a node deletes its grant, so an authority that has lost its state can recover these values only from the revocation.
          */
         public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
-        /** Omits a null holder, so that the text matches what existing journals contain. */
+        /**
+         * Returns the text form, omitting {@code holder} if it is null. Existing journals contain this text, so the format must not change.
+         */
         @Override
         public String toString() {
             return "Revocation[revoked=%s, reason=%s%s]"
@@ -378,11 +378,8 @@ public sealed interface Payload
     }
 
     /**
-     * One slice of an authority's list of its live records in a scope. A record that the authority
-     * published in the scope up to this publication is deleted if no slice lists it.
-     *
-     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each
-     *     and at most {@value #MAX_LIVE} per slice
+     * One slice of a roster, which is an authority's signed list of its live records in a scope. If no slice lists a record that the authority published in this or an earlier publication, nodes delete that record.
+     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each and at most {@value #MAX_LIVE} per slice
      */
     record Roster(long publication, int slice, int slices, SortedSet<Bytes> live)
             implements Payload {

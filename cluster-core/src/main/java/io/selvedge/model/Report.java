@@ -8,9 +8,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decision or observation that a node sends to the authority to be journaled. Each report uses
- * one of the node's sequence numbers. A {@link Gap} uses the numbers of all the reports that it
- * replaces.
+ * A decision or observation that a node sends to the authority to be journaled. Reports are numbered consecutively per node. A {@link Gap} replaces lost reports and covers all their sequence numbers.
  */
 public sealed interface Report {
     /** The priority of a report. Telemetry is dropped first when space runs out. */
@@ -58,13 +56,9 @@ public sealed interface Report {
     }
 
     /**
-     * Lists all peers in the node's plan within a range of subjects. Any other previously reported
-     * tunnel in the range has been removed, even if the report of its removal was lost. Each
-     * inventory is valid independently of the others.
-     *
+     * Reports all planned peers of the node whose identifiers are within a range. The authority can conclude that a tunnel to any other peer in the range was removed, even if the report of the removal was lost. A long peer list is split into several independent inventories.
      * @param after the exclusive lower bound of the range; null if unbounded
-     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
-     *     peers}
+     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code peers}
      */
     record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
             implements Report {
@@ -94,7 +88,9 @@ public sealed interface Report {
     /** The lifecycle events of a tunnel. */
     enum Stage {
         PLANNED,
-        /** The tunnel is healthy on its own path, without a relay. */
+        /**
+         * The direct tunnel to the peer is healthy, so traffic needs no relay.
+         */
         ESTABLISHED,
         /** Traffic to the peer flows through the relay. */
         RELAYED,

@@ -40,8 +40,7 @@ public sealed interface Scope extends Comparable<Scope> {
      */
     record OfService(String name) implements Scope {
         /**
-         * The service shards. There are enough that a change requires little rehashing, and few
-         * enough to announce them all in one datagram.
+         * The 32 scopes over which all service records are distributed. With this number, each shard is cheap to hash again after a change, and the list of shards still fits in one datagram.
          */
         public static final List<OfService> SHARDS =
                 IntStream.range(0, 32).mapToObj(shard -> new OfService("#" + shard)).toList();

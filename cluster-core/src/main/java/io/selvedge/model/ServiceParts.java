@@ -11,9 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a service that has too many pods for one record into parts. The first part has the
- * service's name, and the others are named {@code name#1} and so on. Adding or removing a pod moves
- * at most one other pod, so the parts may arrive in any order.
+ * Splits a service that has too many pods for one record into parts. The first part has the service's name, and the others are named {@code name#1} and so on. Adding or removing a pod moves at most one other pod to another part, so a node that has only some of the updated parts still has a nearly complete pod list.
  */
 public final class ServiceParts {
     /** The number of pods in the first part. */

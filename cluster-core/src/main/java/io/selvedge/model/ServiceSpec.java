@@ -89,7 +89,9 @@ public record ServiceSpec(
         return RecordType.SERVICE_SPEC;
     }
 
-    /** Returns the format that existing journals contain, which must not change. */
+    /**
+     * Returns the text form of the service. Existing journals contain this text, so the format must not change.
+     */
     @Override
     public String toString() {
         return "ServiceSpec[namespace=%s, name=%s, clusterIps=%s, ports=%s, affinitySeconds=%d, distribution=%s, pods=%s%s]"

@@ -5,8 +5,7 @@ package io.selvedge.model;
 import java.util.Comparator;
 
 /**
- * The version of a record, assigned from one counter per record key. Versions are ordered by epoch
- * and then by sequence number.
+ * The version of a record, which increases with every record that the same key signs. Versions are ordered by epoch and then by sequence number. The epoch is raised when the sequence cannot continue, for example after the authority's journal is restored.
  */
 public record Version(long epoch, long sequence) implements Comparable<Version> {
     private static final Comparator<Version> ORDER =

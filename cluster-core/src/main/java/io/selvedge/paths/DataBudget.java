@@ -43,7 +43,8 @@ public record DataBudget(long bytes, int resetDay) {
                         && now.bytes() >= before.last().bytes();
         long added = now.bytes() - (sameCounter ? before.last().bytes() : 0);
         var since =
-                periodStart(today); // Can be too early if the clock has not been set since boot.
+                periodStart(today); // This date can be in a past period if the clock has not been
+                                    // set since boot.
         return since.isAfter(before.since())
                 ? new Usage(since, added, now)
                 : new Usage(before.since(), before.bytes() + added, now);

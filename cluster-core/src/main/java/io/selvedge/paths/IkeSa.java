@@ -43,8 +43,7 @@ public record IkeSa(
     }
 
     /**
-     * Creates an IKE SA as a daemon reports it, with transit CHILD_SAs not yet separated from the
-     * others.
+     * Creates an IKE SA as a daemon reports it. All CHILD_SAs, including those for relayed traffic, are still in {@code children}.
      */
     public IkeSa(
             long id,
@@ -72,9 +71,7 @@ public record IkeSa(
     }
 
     /**
-     * Returns the CHILD_SAs whose traffic selectors cover more of the fabric than the two ends of
-     * the tunnel.
-     *
+     * Returns the CHILD_SAs for relayed traffic. Their traffic selectors cover the whole fabric rather than only the two nodes at the ends of the tunnel.
      * @param own this node's fabric address
      */
     public List<Child> wide(@Nullable IpAddress own) {
@@ -113,9 +110,7 @@ public record IkeSa(
     }
 
     /**
-     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a
-     * packet, the newest is used. It need not belong to the most recently initiated IKE SA, because
-     * a negotiation can be slow.
+     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a packet, the one with the highest id encrypts it. After a slow negotiation, that CHILD_SA can belong to an older IKE SA.
      */
     public long newestChildId() {
         return children.stream().mapToLong(Child::id).max().orElse(0);

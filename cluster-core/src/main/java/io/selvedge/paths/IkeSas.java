@@ -76,8 +76,7 @@ public final class IkeSas {
     }
 
     /**
-     * Returns whether the IKE SA has the transit CHILD_SA that the connection specifies, or has
-     * none if the connection specifies none.
+     * Returns whether the IKE SA has the planned CHILD_SA for relayed (transit) traffic. If the connection plans no such CHILD_SA, returns whether the IKE SA has none either.
      */
     public static boolean hasTransit(IkeSa sa, Connection connection) {
         var planned = connection.transit();
@@ -88,9 +87,7 @@ public final class IkeSas {
     }
 
     /**
-     * Returns whether the IKE SA's traffic selectors are acceptable for the connection: they cover
-     * all planned traffic, or one IP family if the peer lacks the other. If the peer has a
-     * different plan, the SA covers only the traffic common to both plans.
+     * Returns whether the IKE SA's traffic selectors match the planned connection, either completely or narrowed to the only IP family that the peer supports. Returns false if they were narrowed further because the peer has a different plan.
      */
     public static boolean isAccepted(IkeSa sa, Connection connection) {
         return sa.children().stream()

@@ -11,12 +11,16 @@ public sealed interface PathAction {
     /** Returns the IKE daemon that must perform the action. */
     Daemon daemon();
 
-    /** Returns the name of the affected connection. */
+    /**
+     * Returns the name of the IKE connection that the action applies to.
+     */
     String connectionName();
 
     String cause();
 
-    /** Returns the name of the affected peer. */
+    /**
+     * Returns the name of the peer whose tunnel the action applies to.
+     */
     default String peer() {
         return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
     }
@@ -29,7 +33,9 @@ public sealed interface PathAction {
         }
     }
 
-    /** Adds the transit CHILD_SA to the connection's established IKE SA. */
+    /**
+     * Adds a CHILD_SA for relayed (transit) traffic to the connection's established IKE SA.
+     */
     record Widen(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {

@@ -52,8 +52,7 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /**
-     * Returns the id of the newest CHILD_SA that covers more than the two ends of the tunnel, or 0
-     * if there is none.
+     * Returns the id of the newest CHILD_SA for relayed (transit) traffic, or 0 if there is none.
      */
     public long newestTransitId(@Nullable IpAddress address) {
         return all().flatMap(each -> each.wide(address).stream())
@@ -63,10 +62,7 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /**
-     * Points the routes at the device of the IKE daemon that should handle them, which on a
-     * connector may be a worker. That daemon is the owner of the newest SA for relayed traffic.
-     * Without such an SA, traffic for the peer's pods goes to the main daemon, because only the
-     * main daemon can forward it to another connector.
+     * Returns the routes with the tunnel device of the IKE daemon that has the newest SA to the peer, preferring SAs for relayed traffic. On a connector, that daemon may be a worker. If no SA covers relayed traffic, routes to the peer's pods stay on the main daemon's device, because only the main daemon can forward to another connector.
      */
     public List<PathRoute> routeToDaemon(
             List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
@@ -106,8 +102,7 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /**
-     * Returns whether both ends use the planned connection: it handles outgoing packets here, and
-     * it has either received packets or is the only connection to the peer.
+     * Returns whether both ends of the tunnel have switched to the planned connection. This is the case if outgoing packets use it, and it has either received packets or is the only connection to the peer.
      */
     public boolean isPlannedInUse() {
         return planned.stream().anyMatch(each -> each.id() == activeSaId())

@@ -56,7 +56,9 @@ final class AllowRules {
         this.filter = filter;
     }
 
-    /** One node of a pair, with its grant and pod CIDRs. */
+    /**
+     * One of the two nodes between whose pods traffic is allowed, with its grant and pod CIDRs.
+     */
     private record Party(
             Subject node, Trusted<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
 
@@ -89,7 +91,9 @@ final class AllowRules {
         }
     }
 
-    /** Returns the names of the Communities that can contain a pair that needs to be recomputed. */
+    /**
+     * Returns the names of the Communities whose allow rules may need to be recomputed, because one of their members has changed.
+     */
     private SortedSet<String> communities() {
         var names = new TreeSet<String>();
         for (var node : touched) {

@@ -18,9 +18,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud.
- * On a node whose pods use another CNI plugin, only the edge prefixes fail closed, so that traffic
- * within the cloud never depends on a record.
+ * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud. On a node whose pods use another CNI plugin, only traffic to edge prefixes is blocked by default. Traffic within the cloud therefore still works if Selvedge's records are missing.
  */
 final class CloudPlanner {
 

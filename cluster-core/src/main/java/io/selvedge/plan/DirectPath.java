@@ -21,10 +21,7 @@ import org.jspecify.annotations.Nullable;
 record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
 
     /**
-     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes
-     * are in different sites, both know their NAT mappings, and at least one mapping is
-     * endpoint-independent. The end whose port is harder to predict initiates, because the other
-     * end's NAT may admit it based on its address alone.
+     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes are in different sites, both know their NAT mappings, and at least one mapping is endpoint-independent. The node whose external port is less predictable initiates, because the initiator must know the responder's port, whereas the responder's NAT may accept any source port.
      */
     static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
         var mappingA = a.mapping();
@@ -81,8 +78,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
     }
 
     /**
-     * Describes a node that is behind NAT. The text uses the node's name because both ends must
-     * produce the same reason.
+     * Returns the text "NAME is behind NAT". It uses the node's name instead of "this node", because both ends of a tunnel must produce the same text.
      */
     private static String behindNat(TunnelEnd end) {
         return end.payload().name() + " is behind NAT";

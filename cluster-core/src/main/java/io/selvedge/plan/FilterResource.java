@@ -147,8 +147,7 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * An {@link Underlay} prefix that contains no pod or fabric addresses, so local pods may also
-     * exchange traffic with it.
+     * A prefix of the host's own network that overlaps the fabric's ranges but contains no allocated pod or fabric addresses. Both the host and its pods may exchange traffic with the prefix outside the tunnels.
      */
     record Lan(Cidr cidr) implements FilterResource {
         @Override

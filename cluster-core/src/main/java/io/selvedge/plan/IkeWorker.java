@@ -17,8 +17,7 @@ import java.util.stream.IntStream;
  */
 public record IkeWorker(int number) {
     /**
-     * The number of IKE workers on a connector. It is not configurable, because a node that was
-     * offline during a change would connect to a worker that does not know the node.
+     * The number of IKE worker daemons on a connector. Each node derives its worker from this number, so it is not configurable: a node that missed a change would connect to a worker that has no configuration for the node.
      */
     public static final int COUNT = 8;
 

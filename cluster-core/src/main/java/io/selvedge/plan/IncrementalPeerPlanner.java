@@ -62,7 +62,9 @@ final class IncrementalPeerPlanner {
             return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
         }
 
-        /** Returns the same plan with new inputs, for when they did not change the result. */
+        /**
+         * Returns a copy with new inputs and the same plan, for use when the inputs changed but the resulting plan did not.
+         */
         CachedPeer withInputs(Inputs other) {
             return new CachedPeer(other, plan, keyed);
         }

@@ -268,9 +268,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Enables packet forwarding on a device, even if replies arrive on a different device. A device
-     * that Selvedge manages must also be up and have its MTU, routes and ports. A device that does
-     * not exist yet needs no change, because the kernel will give it the default settings.
+     * Enables packet forwarding on a network device, even if replies arrive on a different device. For a device that Selvedge manages, this resource also requires that the device is up and has its MTU, routes and bridge ports. A device that does not exist yet is left alone, because it will inherit the default sysctls when it is created.
      */
     record Forwarder(String device) implements IpResource {
         @Override

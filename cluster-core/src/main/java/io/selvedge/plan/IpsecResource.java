@@ -114,8 +114,7 @@ public sealed interface IpsecResource extends Resource {
         public static final int NAT_PORT = 4500;
 
         /**
-         * Returns a copy with a transit CHILD_SA, or this connection if the argument is null. This
-         * connection must not have a transit CHILD_SA yet.
+         * Returns a copy with a second CHILD_SA for relayed (transit) traffic, or this connection if the argument is null. This connection must not have such a CHILD_SA yet.
          */
         public Connection withTransit(@Nullable Selectors second) {
             if (second == null) {
@@ -195,7 +194,9 @@ public sealed interface IpsecResource extends Resource {
             return "net-" + digest(localSelectors, remoteSelectors);
         }
 
-        /** Returns the name of the transit CHILD_SA. */
+        /**
+         * Returns the name of the CHILD_SA for relayed (transit) traffic.
+         */
         public String transitChild() {
             return "transit-" + digest(name);
         }

@@ -254,9 +254,7 @@ record NodeBaseline(
     }
 
     /**
-     * Gives a connector an address in each cluster CIDR in which it has no pods. A connector's
-     * traffic selectors cover all pods, and a tunnel can be installed only if its selectors contain
-     * a local address. The first address of the CIDR is used because no pod has it.
+     * Gives a connector an address in each cluster CIDR in which it has no pods. The connector's traffic selectors cover every cluster CIDR, and userspace ESP installs a tunnel only if each selector contains a local address. The first address of the CIDR is used because no pod has it.
      */
     private static void addConnectorAddresses(
             Trusted<FabricSettings> settings,
@@ -276,10 +274,7 @@ record NodeBaseline(
     }
 
     /**
-     * Adds rules that bypass the IKE daemon's own routes on a connector with other connectors. The
-     * daemon installs a route for every traffic selector, and a tunnel between connectors selects
-     * everything, so undeliverable packets would loop between them. With these rules, only
-     * Selvedge's path routes lead into tunnels.
+     * Adds routing rules that prevent loops between connectors. The IKE daemon installs a route for every traffic selector, and the selectors between connectors cover the whole fabric. A packet for an unreachable node would therefore be passed back and forth. The rules bypass the daemon's routes, so only routes that Selvedge installs lead into tunnels.
      */
     private static void addLoopPrevention(
             Trusted<FabricSettings> settings, boolean otherCni, List<Planned<IpResource>> ip) {

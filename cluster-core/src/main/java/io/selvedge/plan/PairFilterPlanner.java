@@ -21,13 +21,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally maintains the packet filter of a node's plan: the baseline rules and the allowed
- * pairs of pod CIDRs. A pair is recomputed only if the grant or a Community of one of its nodes
- * changed. The map is replaced rather than modified, so plans can share it.
- *
- * <p>A connector stores the pairs of the whole fabric, which is m(m-1) pairs for a Community of m
- * nodes. At about 200 bytes per pair, this quadratic growth limits the size of a Community.
- * Everything else grows linearly with the number of nodes.
+ * Incrementally maintains the packet filter of a node's plan: the fixed rules and the pairs of pod CIDRs that may exchange traffic. A pair is recomputed only if the grant or a Community of one of its nodes changed. The map is replaced rather than modified, so plans can share it.
+ * <p>A connector stores the pairs of the whole fabric, which is m(m-1) pairs for a Community of m nodes. At about 200 bytes per pair, this quadratic growth limits the size of a Community. Everything else grows linearly with the number of nodes.
  */
 final class PairFilterPlanner {
     private final Subject self;
@@ -93,7 +88,9 @@ final class PairFilterPlanner {
         }
     }
 
-    /** Returns the nodes whose pairs, or the reasons for those pairs, may have changed. */
+    /**
+     * Returns the nodes whose allow rules must be recomputed, because their grant or one of their Communities changed.
+     */
     private static SortedSet<Subject> touched(Changes changes) {
         var touched = new TreeSet<>(changes.grants().keySet());
         changes.communities()
@@ -106,7 +103,7 @@ final class PairFilterPlanner {
     }
 
     /**
-     * Returns the old and new pod CIDRs of the touched nodes. No two nodes in a view share a CIDR.
+     * Returns the old and new pod CIDRs of the changed nodes, whose allow rules must be removed before they are recomputed. No two nodes in a view share a CIDR.
      */
     private static SortedSet<Cidr> stale(View view, Changes changes, Set<Subject> touched) {
         var stale = new TreeSet<Cidr>();

@@ -99,7 +99,7 @@ public record PeerPlan(
          */
         COMMUNITY,
         /**
-         * The nodes exchange only control traffic, between sites that need not share a Community.
+         * The tunnel is used only for control traffic such as gossip, so that sites without a common Community can still exchange records.
          */
         BACKBONE;
 

@@ -168,8 +168,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostConfig config) {
     }
 
     /**
-     * Returns the traffic selectors for the traffic that one of two edges relays for the other, or
-     * null unless exactly one of them is a relay.
+     * Returns the traffic selectors with which a relay edge forwards traffic for the other edge. Returns null unless exactly one of the two edges is a relay.
      */
     private @Nullable Selectors transitSelectors(TunnelEnd here, TunnelEnd there) {
         if (here.payload().isRelay() == there.payload().isRelay()) {

@@ -92,8 +92,8 @@ public record UplinkChoice(
             var previous =
                     peer.connection() == null ? null : daemon.remove(peer.connection().key());
             var connection = connectionOnUplink(peer);
-            // If no selected uplink reaches the peer, the host would route it through a barred
-            // uplink.
+            // Drop the peer if no selected uplink reaches it. Its tunnel would otherwise follow the
+            // host's routes, possibly through an uplink whose data budget is exhausted.
             if (exhausted
                     || (!barred.isEmpty()
                             && connection != null

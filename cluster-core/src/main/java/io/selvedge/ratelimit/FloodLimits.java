@@ -3,197 +3,243 @@
 package io.selvedge.ratelimit;
 
 /**
- * The values of the limits that protect a node from floods. Each {@link Rate} reads as tokens, per
- * seconds, burst. A cloud node here is a connector or a node with the authority; cloud agents are
- * limited like edges unless a limit states otherwise. The limits for each writer of records are in
- * {@link Quota}. A test compares all values with {@code docs/reference/limits.md}.
+ * The limits that protect a node from floods of traffic. The arguments of each {@link Rate} are the tokens per period, the period in seconds, and the burst. In this class, "cloud node" means a connector or a node that runs the authority. Cloud agents have the same limits as edges unless stated otherwise. The limits for each writer of records are in {@link Quota}. A test compares all values with {@code docs/reference/limits.md}.
  */
 public final class FloodLimits {
-    // Traffic that a node sends. Honest nodes stay below the limits for receiving.
+    // Limits on the traffic that a node sends. They are lower than the limits that receivers
+    // enforce, so the traffic of a well-behaved node is not dropped.
 
-    /** The gossip datagrams that an edge or a cloud agent sends to one cloud node. */
+    /**
+     * The rate limit for gossip datagrams that an edge or a cloud agent sends to one cloud node.
+     */
     public static final Rate GOSSIP_SEND = new Rate(16, 1, 2_048);
 
-    /** The report batches that a node sends: twice the default send window per second. */
+    /**
+     * The rate limit for report batches that a node sends. It allows twice the default send window per second.
+     */
     public static final Rate REPORT_SEND = new Rate(32, 1, 2_048);
 
     /**
-     * The peak rate of gossip datagrams, and of report batches, to one cloud node. Connectors may
-     * gossip at this rate indefinitely, which costs the receiver 5% of a CPU. The burst has one
-     * datagram for each member of a large Community.
+     * The peak rate at which a node sends gossip datagrams to one cloud node. The same rate applies separately to report batches. Connectors may gossip at this rate indefinitely, which costs the receiver 5% of a CPU. The burst allows one datagram for each member of a large Community.
      */
     public static final Rate PEAK_SEND = new Rate(32, 1, 128);
 
-    /** The peak rate of report batches from a node with the authority; below the nftables limit. */
+    /**
+     * The peak rate at which a node that runs the authority sends report batches. It is below the receiver's nftables limit, {@link #NFT_REPORTS}.
+     */
     public static final Rate AUTHORITY_PEAK_SEND = new Rate(128, 1, 128);
 
-    /** The journal cost that an edge or a cloud agent allows itself, in reports. */
+    /**
+     * The rate limit that an edge or a cloud agent applies to its own writes to the authority's journal. Each report costs one token, and each message costs a few more.
+     */
     public static final Rate JOURNAL_SEND = new Rate(12, 1, 64);
 
-    /** The Service records from cloud nodes that an edge pushes on to its neighbours. */
+    /**
+     * The rate limit for Service records that an edge forwards from cloud nodes to its gossip neighbours.
+     */
     public static final Rate SERVICE_PUSH = new Rate(8, 1, 32);
 
     // Gossip that a node receives.
 
     /**
-     * The gossip datagrams per node that a cloud node verifies: {@link #PEAK_SEND} plus one eighth
-     * for summaries, with one more second of burst.
+     * The rate limit for gossip datagrams that a cloud node accepts for verification from one node. It is one eighth above {@link #PEAK_SEND} to allow for summary messages, and its burst is one second larger.
      */
     public static final Rate GOSSIP_RECEIVE = new Rate(36, 1, 164);
 
     /**
-     * The items that a node examines to answer one neighbour. The rate costs a connector a few
-     * percent of a CPU, and is more than two connectors need to synchronize 10,000 nodes.
+     * The rate limit for index entries that a node examines to answer the requests of one gossip neighbour. The rate costs a connector a few percent of a CPU, and is enough for two connectors to synchronize the records of 10,000 nodes.
      */
     public static final Rate GOSSIP_EFFORT = new Rate(50_000, 1, 50_000);
 
-    /** The records with an invalid signature per neighbour. An honest neighbour sends none. */
+    /**
+     * The rate limit for records with an invalid signature from one gossip neighbour. A well-behaved neighbour sends none.
+     */
     public static final Rate FORGED_RECORDS = new Rate(1, 1, 16);
 
     /**
-     * The obsolete records per neighbour that are verified. A neighbour that was offline sends some
-     * until it learns that they are obsolete.
+     * The rate limit for already deleted records from one gossip neighbour, each of which costs a signature check. A neighbour that was offline sends such records until it learns of their deletion.
      */
     public static final Rate OBSOLETE_RECORDS = new Rate(16, 1, 256);
 
     /**
-     * The bytes of gossip responses per neighbour, in addition to an allowance that depends on the
-     * size of the neighbour's records.
+     * The base rate limit for bytes sent in response to one gossip neighbour's requests. The neighbour gets a further allowance that depends on the size of the records that it replicates.
      */
     public static final Rate RESPONSE_BYTES = new Rate(12 << 10, 1, 64 << 10);
 
-    /** The total size of the stored records of all unknown writers. */
+    /**
+     * The maximum total size, in bytes, of stored records whose signing keys do not belong to any known node or authority.
+     */
     public static final int MAX_UNKNOWN_WRITER_BYTES = 1 << 20;
 
     // Reports that a node receives.
 
     /**
-     * The report messages per node that are verified: twice as many as {@link #JOURNAL_SEND}
-     * allows, because some messages are retransmitted.
+     * The rate limit for report messages that are accepted for verification from one node. It allows twice as many messages as {@link #JOURNAL_SEND}, because some messages are retransmitted.
      */
     public static final Rate REPORT_MESSAGES = new Rate(6, 1, 32);
 
-    /** The bytes of reports per edge. Each message is a journal commit, and edges are many. */
+    /**
+     * The rate limit for report bytes accepted from one edge. It is low because each message causes a journal commit and a fabric can have many edges.
+     */
     public static final Rate EDGE_REPORT_BYTES = new Rate(4 << 10, 1, 2 << 20);
 
     /**
-     * The bytes of reports per node that is not an edge. A connector reports on all its tunnels.
+     * The rate limit for report bytes accepted from one node that is not an edge. It is higher than for edges, because a connector reports on the tunnels to all its nodes.
      */
     public static final Rate CLOUD_REPORT_BYTES = new Rate(32 << 10, 1, 4 << 20);
 
     /**
-     * The journal cost that a gateway accepts per node, in reports. The limit is above {@link
-     * #JOURNAL_SEND}, because batches can arrive late or twice.
+     * The rate limit that a report gateway enforces on one node's journal writes, at one token per report plus a few per message. It is above the sender's own limit, {@link #JOURNAL_SEND}, because batches can arrive late or twice.
      */
     public static final Rate JOURNAL_RECEIVE = new Rate(16, 1, 128);
 
     // Flood detection on cloud nodes, in datagrams per sender.
 
     /**
-     * The peak rate of gossip, and of reports. The burst is that of {@link #PEAK_SEND} plus three
-     * seconds of datagrams that were delayed in transit and arrive together.
+     * The peak datagram rate above which a sender is considered to be flooding. It applies separately to gossip and to reports. The burst is that of {@link #PEAK_SEND} plus three seconds of datagrams, because datagrams that the network delays can arrive together.
      */
     public static final Rate FLOOD_PEAK = new Rate(36, 1, 236);
 
-    /** The sustained gossip of an edge or a cloud agent: 50% above {@link #GOSSIP_SEND}. */
+    /**
+     * The sustained rate of gossip datagrams above which an edge or a cloud agent is considered to be flooding. It is 50% above {@link #GOSSIP_SEND}.
+     */
     public static final Rate FLOOD_GOSSIP = new Rate(24, 1, 2_560);
 
-    /** The sustained reports of an edge or a cloud agent: 25% above {@link #REPORT_SEND}. */
+    /**
+     * The sustained rate of report datagrams above which an edge or a cloud agent is considered to be flooding. It is 25% above {@link #REPORT_SEND}.
+     */
     public static final Rate FLOOD_REPORTS = new Rate(40, 1, 2_560);
 
     /**
-     * The gossip, and the reports, of a connector. A connector's tunnel serves many nodes, so the
-     * limit is above what any release has sent.
+     * The datagram rate above which a connector is considered to be flooding. It applies separately to gossip and to reports. Throttling a connector's tunnel would harm many nodes, so the limit is higher than the send rate of any Selvedge release.
      */
     public static final Rate FLOOD_CONNECTOR = new Rate(160, 1, 512);
 
     // Limits that nftables enforces. The limits for gossip and reports are at least twice those of
     // the node agent, so the kernel never drops the traffic of an honest node.
 
-    /** The gossip packets per fabric address. */
+    /**
+     * The nftables rate limit for gossip packets from one fabric address.
+     */
     public static final Rate NFT_GOSSIP = new Rate(320, 1, 512);
 
-    /** The report packets per fabric address. */
+    /**
+     * The nftables rate limit for report packets from one fabric address.
+     */
     public static final Rate NFT_REPORTS = new Rate(320, 1, 8_192);
 
     /**
-     * All other packets per fabric address to a cloud node, such as echo requests. Replies and
-     * packets from nodes with the authority are exempt.
+     * The nftables rate limit for packets from one fabric address to a cloud node that no other limit covers, such as echo requests. Replies and packets from nodes that run the authority are exempt.
      */
     public static final Rate NFT_OTHER = new Rate(320, 1, 1_024);
 
-    /** The TCP connections that a cloud node accepts per fabric address. */
+    /**
+     * The rate limit for new TCP connections from one fabric address to a cloud node.
+     */
     public static final Rate TCP_CONNECTIONS = new Rate(1, 1, 12);
 
-    /** The TCP segments per fabric address to a cloud node. */
+    /**
+     * The rate limit for TCP segments from one fabric address to a cloud node.
+     */
     public static final Rate TCP_SEGMENTS = new Rate(64, 1, 256);
 
-    /** The TCP bytes per fabric address to a cloud node. The burst is two maximal Artery frames. */
+    /**
+     * The rate limit for TCP bytes from one fabric address to a cloud node. The burst allows two Akka Artery frames of maximum size.
+     */
     public static final Rate TCP_BYTES = new Rate(16 << 10, 1, 128 << 10);
 
-    /** The IKE_AUTH responses of a cloud node per address and port. */
+    /**
+     * The rate limit for IKE_AUTH responses that a cloud node sends to one address and port.
+     */
     public static final Rate IKE_AUTH = new Rate(12, 60, 8);
 
-    /** The CREATE_CHILD_SA responses of a cloud node per address and port. */
+    /**
+     * The rate limit for CREATE_CHILD_SA responses that a cloud node sends to one address and port.
+     */
     public static final Rate IKE_CHILD = new Rate(60, 60, 24);
 
-    /** The INFORMATIONAL responses of a cloud node per address and port. */
+    /**
+     * The rate limit for IKE INFORMATIONAL responses that a cloud node sends to one address and port.
+     */
     public static final Rate IKE_INFORMATIONAL = new Rate(1_200, 60, 64);
 
     /**
-     * The size of each nftables set for IKE limits. The sets are small because every listing of the
-     * table includes them. Senders that do not fit are not limited.
+     * The maximum number of senders in each nftables set that tracks IKE rate limits. The sets are small because large sets would slow down every listing of the nftables table. Senders that do not fit are not limited.
      */
     public static final int MAX_IKE_SENDERS = 512;
 
-    /** The ESP packets in the tunnel of a flooding node. Decrypting them costs 1/60 of a CPU. */
+    /**
+     * The rate to which the ESP packets of a flooding node are throttled. Decrypting packets at this rate costs 1/60 of a CPU.
+     */
     public static final Rate POLICED_PACKETS = new Rate(60, 1, 60);
 
-    /** The UDP datagrams from a flooding node. The rate is enough for gossip to work. */
+    /**
+     * The rate to which the UDP datagrams of a flooding node are throttled. It is still enough for gossip to work.
+     */
     public static final Rate POLICED_DATAGRAMS = new Rate(5, 1, 5);
 
     // Joining and enrollment.
 
     /**
-     * The Akka cluster join requests per host. The period is shorter than an edge's pause between
-     * requests, and than the time any node waits before it forms a cluster. The burst covers
-     * requests that were queued for a connection.
+     * The rate limit for Akka cluster join requests from one host. It allows a request more often than an edge retries. A node whose request is dropped can also retry before it would form a separate cluster. The burst allows for requests that were queued while the connection was being opened.
      */
     public static final Rate CLUSTER_JOINS = new Rate(1, 2, 3);
 
-    /** The failed enrollment requests per address within a minute of the first failure. */
+    /**
+     * The maximum number of failed enrollment requests from one address within a minute of the first failure.
+     */
     public static final int MAX_ENROLL_FAILURES = 20;
 
-    /** The open connections to the enrollment server. */
+    /**
+     * The maximum number of open connections to the enrollment server.
+     */
     public static final int MAX_ENROLL_CONNECTIONS = 256;
 
-    /** The addresses that are tracked for cluster joins, and for failed enrollments. */
+    /**
+     * The maximum number of addresses tracked by the limiter for cluster joins, and by the limiter for failed enrollments.
+     */
     public static final int MAX_JOIN_SENDERS = 4_096;
 
     // Queues, connections and memory.
 
-    /** The senders that a rate limiter or an nftables set tracks, unless it has its own bound. */
+    /**
+     * The default maximum number of senders that a rate limiter or an nftables set tracks.
+     */
     public static final int MAX_SENDERS = 16_384;
 
-    /** The bytes of gossip that wait to be processed. */
+    /**
+     * The maximum total size, in bytes, of received gossip datagrams that are queued for processing.
+     */
     public static final int MAX_MAILBOX_BYTES = 16 << 20;
 
-    /** The waiting bytes of gossip per sender: four ticks of an honest neighbour's send budget. */
+    /**
+     * The maximum size, in bytes, of queued gossip datagrams from one sender. It equals the amount that a well-behaved neighbour may send in four gossip ticks.
+     */
     public static final int MAX_SENDER_MAILBOX_BYTES = 256 << 10;
 
-    /** The report messages, and the acknowledgements, that wait to be processed. */
+    /**
+     * The maximum number of report messages that are queued for processing. The same limit applies separately to acknowledgements.
+     */
     public static final int MAX_QUEUED_REPORTS = 256;
 
-    /** The DNS TCP connections of the node's pods, and separately those of external clients. */
+    /**
+     * The maximum number of DNS TCP connections from the node's pods. The same limit applies separately to external clients.
+     */
     public static final int MAX_DNS_CONNECTIONS = 256;
 
-    /** The DNS TCP connections per client address. */
+    /**
+     * The maximum number of DNS TCP connections from one client address.
+     */
     public static final int MAX_DNS_CLIENT_CONNECTIONS = 32;
 
-    /** The DNS queries that wait for an upstream server. */
+    /**
+     * The maximum number of DNS queries that may wait for an upstream server at the same time.
+     */
     public static final int MAX_DNS_PENDING = 512;
 
-    /** The DNS queries per client address that wait for an upstream server. */
+    /**
+     * The maximum number of DNS queries from one client address that may wait for an upstream server at the same time.
+     */
     public static final int MAX_DNS_CLIENT_PENDING = 128;
 
     private FloodLimits() {}

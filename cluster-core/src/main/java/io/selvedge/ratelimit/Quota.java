@@ -12,14 +12,12 @@ package io.selvedge.ratelimit;
  */
 public record Quota(int recordsMax, long bytesMax, Rate rate) {
     /**
-     * The quota for an unknown writer, just large enough for the records that accompany a grant.
+     * The quota for a signing key whose grant has not arrived yet. It is just large enough for the records that arrive together with a grant.
      */
     public static final Quota UNKNOWN_WRITER = new Quota(16, 64 << 10, new Rate(4, 1, 200));
 
     /**
-     * The quota for an edge or cloud agent. The rate is low because each record makes all
-     * subscribers recompute their plans. If updates arrive too fast, anti-entropy later fetches the
-     * latest version.
+     * The record quota for an edge or cloud agent. The rate is low because each record makes all subscribers recompute their plans. An update above the rate is rejected, and the periodic comparison with neighbours later fetches the latest version.
      */
     public static final Quota NODE = new Quota(128, 1 << 20, new Rate(4, 1, 32));
 
@@ -41,9 +39,7 @@ public record Quota(int recordsMax, long bytesMax, Rate rate) {
     }
 
     /**
-     * Returns the quota that a cloud node applies to a connector: a burst of four updates per node,
-     * and then one every few minutes. The rate can be low because a connector sends records to its
-     * edges directly.
+     * Returns the record quota that a cloud node applies to a connector, in a fabric of {@code nodes} nodes. It allows a burst of four updates per node, and then one every few minutes. The low rate does not delay the edges, because they receive these records directly from the connector.
      */
     public static Quota betweenCloudNodes(int nodes) {
         var base = forCloudNode(nodes);

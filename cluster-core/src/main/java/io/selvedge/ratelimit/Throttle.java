@@ -5,8 +5,7 @@ package io.selvedge.ratelimit;
 import java.time.Instant;
 
 /**
- * Throttles a node's own work to a sustained rate, and to a higher peak rate while the work catches
- * up. Each unit of work takes one token of both rates.
+ * Throttles a node's own work with two token buckets. The sustained rate limits the long-term average, and the higher peak rate limits how fast a backlog is processed. Each unit of work takes one token from both buckets. Not thread-safe.
  */
 public final class Throttle {
     private final TokenBucket sustained;

@@ -15,7 +15,9 @@ public final class TokenBucket {
     /** The capacity, in the units of {@link #balance}. */
     private long capacity;
 
-    /** The tokens times the milliseconds of the rate's period, so that refilling never rounds. */
+    /**
+     * The current number of tokens, multiplied by the rate's period in milliseconds. This scaling makes each millisecond add a whole number, so refilling has no rounding errors.
+     */
     private long balance;
 
     private long refilledAt;
@@ -37,7 +39,9 @@ public final class TokenBucket {
         return Math.max(0, Math.ceilDiv(refill(now), units(1)));
     }
 
-    /** Returns the milliseconds until the bucket contains these tokens in full; 0 if it does. */
+    /**
+     * Returns the milliseconds until the bucket contains the given number of tokens, or 0 if it already does.
+     */
     public long millisUntil(long tokens, Instant now) {
         return Math.max(0, Math.ceilDiv(units(tokens) - refill(now), rate.tokens()));
     }

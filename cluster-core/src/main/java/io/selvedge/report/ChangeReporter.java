@@ -24,12 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Generates reports for the authority by comparing a node's plans and paths with the previous ones.
- *
- * <p>The peers of the first plan are reported only after their paths have been observed. Their
- * tunnels may be older than this process, so they are reported "as found". Tunnels that a previous
- * process removed without a report are detectable by their absence from the first plan's peer
- * inventory.
- *
+ * <p>After a restart, tunnels may already exist. They are reported once their paths have been observed, and are marked "as found". The full peer list is reported too, so that the authority can detect tunnels that the previous process removed without a report.
  * <p>Not thread-safe.
  */
 public final class ChangeReporter {
@@ -54,8 +49,7 @@ public final class ChangeReporter {
     }
 
     /**
-     * Records the authority's current epoch. If the epoch changed, the authority may have lost
-     * earlier reports, so this method starts to report the full state again.
+     * Records the authority's current epoch, which changes when its journal is restored or rebuilt. The authority may then have lost earlier reports, so after a change this method starts to report the full state again.
      */
     public List<Report> onEpoch(long next) {
         boolean same = epoch == next;

@@ -15,16 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link
- * Outbox}. It accepts each sequence number once, in order, and never from an earlier epoch. A batch
- * that arrives too early is ignored and will be retransmitted.
- *
- * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under
- * a new key, and reports received under the old key must not be accepted again.
- *
- * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt}
- * only after the state that it acknowledges is durable.
- *
+ * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link Outbox}. Reports are numbered within an epoch, and a node requests a new epoch when it may have lost its numbering. The inbox accepts each sequence number once, in order, and never from an earlier epoch. A batch that arrives out of order is ignored, and the node retransmits it.
+ * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under a new key, and reports received under the old key must not be accepted again.
+ * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt} only after the state that it acknowledges is durable.
  * @param nonce the nonce of the {@link Hello} that opened the current epoch
  * @param epoch the current epoch; 0 before the first one
  * @param upTo the last accepted sequence number of each recent epoch
@@ -33,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean any) {
     private static final long PREVIOUS_EPOCH_MAX = 1L << 48;
 
-    /** The number of epochs whose last sequence number is remembered. */
+    /**
+     * The number of recent epochs (runs of report numbers) for which the last accepted sequence number is remembered.
+     */
     static final int EPOCHS_MAX = 64;
 
     public static final Inbox EMPTY = new Inbox(0, 0, new TreeMap<>(), false);
@@ -46,8 +41,7 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
     public record NumberedReport(long number, TimestampedReport what) {}
 
     /**
-     * A range of sequence numbers that the node has already discarded but the inbox has not
-     * accepted, which means that the journal lost those reports.
+     * A range of report sequence numbers that the journal has lost. The node discarded these reports after they were acknowledged, but the inbox has no record of them.
      */
     public record MissingRange(long first, long last) {}
 
@@ -63,14 +57,15 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         }
     }
 
-    /** Returns the last accepted sequence number of an epoch, or 0 if there is none. */
+    /**
+     * Returns the last accepted report sequence number in the given numbering epoch, or 0 if there is none.
+     */
     public long lastAccepted(long epoch) {
         return upTo.getOrDefault(epoch, 0L);
     }
 
     /**
-     * Returns an inbox with a new epoch that is higher than all previous ones. Returns this inbox
-     * if the request is a retransmission with the same nonce.
+     * Handles a node's request to restart its report numbering, and returns an inbox with a new, higher epoch. Returns this inbox if the request is a retransmission with the same nonce.
      */
     public Inbox open(Hello hello) {
         boolean retransmitted = epoch > 0 && hello.nonce() == nonce;
@@ -79,7 +74,9 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         return retransmitted ? this : opened(Math.max(epoch, previousEpoch) + 1, hello.nonce());
     }
 
-    /** Returns a copy in which the given epoch has been opened for the given nonce. */
+    /**
+     * Returns a copy in which report numbering restarts in epoch {@code next}. The nonce is stored to recognize a retransmitted request.
+     */
     public Inbox opened(long next, long requestNonce) {
         var all = new TreeMap<>(upTo);
         all.put(next, 0L);

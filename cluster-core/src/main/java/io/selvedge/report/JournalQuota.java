@@ -20,8 +20,7 @@ public final class JournalQuota {
     static final int COMMIT_COST = 4;
 
     /**
-     * The additional cost of opening a new epoch, in reports. A well-behaved node needs a new epoch
-     * only once in the lifetime of its disk.
+     * The additional quota cost, in reports, of a request to restart report numbering in a new epoch. It is high because a well-behaved node makes this request only when its disk is new or damaged.
      */
     static final int EPOCH_COST = 28;
 

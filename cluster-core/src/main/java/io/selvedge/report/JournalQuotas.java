@@ -25,8 +25,7 @@ public final class JournalQuotas {
             new BoundedCache<>(MAX_SENDERS);
 
     /**
-     * The quotas of cloud nodes. A cloud node reports on thousands of tunnels, so it has an edge's
-     * quota, plus a reserve by the size of the fabric, plus the cost of what other nodes report.
+     * The token buckets for the journal quotas of cloud nodes. A cloud node reports on thousands of tunnels, so its bucket has a reserve that grows with the size of the fabric. It also gains tokens whenever other nodes report.
      */
     private final KeyedLimiter<Subject> cloudNodeLimiter =
             new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
@@ -45,9 +44,7 @@ public final class JournalQuotas {
     }
 
     /**
-     * Raises the quotas of connectors and cloud nodes after a message from an edge or from the
-     * gateway itself was journaled, because they may have to report the same events for their ends
-     * of the tunnels.
+     * Credits the cost of a journaled message to the quotas of all connectors and cloud nodes. An event that an edge or the gateway reports for one end of a tunnel may also have to be reported by the node at the other end.
      */
     public void journaled(FromNode message) {
         cloudNodeLimiter.creditAll(JournalQuota.cost(message));

@@ -169,8 +169,7 @@ public final class Outbox {
     }
 
     /**
-     * Returns the messages to send now: report batches, or a request for an epoch if the outbox has
-     * none.
+     * Returns the messages to send now. These are report batches or, while the outbox has no epoch in which to number its reports, a request for an epoch.
      */
     public List<ReportMessage.FromNode> due(long millis) {
         return epoch == 0
@@ -178,7 +177,9 @@ public final class Outbox {
                 : sendWindow.batches(reports, epoch, written, millis);
     }
 
-    /** Handles an acknowledgement or a new epoch from a gateway. */
+    /**
+     * Handles a gateway's response: an acknowledgement of reports, or a new epoch in which report numbering restarts.
+     */
     public void received(ReportMessage.FromGateway message, long millis) {
         clock.follow(message.now());
         switch (message) {

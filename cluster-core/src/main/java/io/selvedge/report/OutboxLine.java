@@ -33,8 +33,7 @@ public sealed interface OutboxLine {
     }
 
     /**
-     * Returns the number of leading lines whose sequence numbers are consistent with a file that
-     * has lost no lines.
+     * Returns the number of lines at the start of the outbox file whose sequence numbers are consecutive. A jump in the numbers means that lines were lost.
      */
     static int inSequence(List<OutboxLine> lines) {
         long last = VALUE_LIMIT;
@@ -71,8 +70,7 @@ public sealed interface OutboxLine {
     record Head(long epoch, long last, Hlc hlc) implements OutboxLine {}
 
     /**
-     * A report with its sequence number. The epoch is 0 for reports added while the outbox has no
-     * epoch.
+     * A line that stores one report with its sequence number. {@code epoch} is the run of sequence numbers that the report belongs to, or 0 if the gateway has not assigned one yet.
      */
     record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
 

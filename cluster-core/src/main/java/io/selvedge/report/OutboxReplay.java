@@ -68,7 +68,8 @@ record OutboxReplay(
 
         private void entry(long epoch, StoredReport next) {
             if (next.first() <= last && !reports.isEmpty()) {
-                return; // Duplicate number; a corrupt head does not drop later lines.
+                return; // Skip a duplicate number. The first report is never skipped, in case the
+                        // number in the head line is corrupt.
             }
             if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
@@ -83,8 +84,7 @@ record OutboxReplay(
         }
 
         /**
-         * Returns the timestamp just before the given one, so that a gap sorts after the reports
-         * that precede the lost ones.
+         * Returns the latest timestamp before the given one. It is used for the placeholder of lost reports, which must sort between the reports before and after the loss.
          */
         private static Hlc justBefore(Hlc hlc) {
             return hlc.count() > 0

@@ -12,8 +12,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a node's peer list into inventory reports that each fit into one datagram and together
- * cover the whole range of subjects.
+ * Splits a node's peer list into reports that each fit into one datagram. Each report covers a range of peer identifiers, and together the ranges cover all possible identifiers.
  */
 final class PeerListChunker {
     private static final int CHARS_MAX = 900;

@@ -8,10 +8,8 @@ package io.selvedge.report;
  */
 public sealed interface Receipt {
     /**
-     * Confirms that a new epoch is open for the node's reports.
-     *
-     * @param formerUpTo the last accepted sequence number of the previous epoch that the node named
-     *     in its request
+     * Confirms that the node may number its reports from 1 again, in a new epoch.
+     * @param formerUpTo the last accepted sequence number of the previous epoch that the node specified in its request
      * @param first whether no report from the node has ever been accepted
      */
     record Opened(long epoch, long formerUpTo, boolean first) implements Receipt {}

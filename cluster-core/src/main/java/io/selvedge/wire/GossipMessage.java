@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  * remains usable if other datagrams are lost.
  */
 public sealed interface GossipMessage {
-    /** The size in bytes of slot hashes, of body hashes in listings, and of record digests. */
+    /**
+     * The size in bytes of the long hashes in gossip messages: record identifiers, record content hashes, and digests of sets of records.
+     */
     int HASH_SIZE = 16;
 
     /** The size in bytes of scope hashes, of digests of scope sets, and of bucket digests. */
@@ -47,10 +49,7 @@ public sealed interface GossipMessage {
             implements GossipMessage {}
 
     /**
-     * Digests of the sender's records, grouped into buckets by leading hash bits. With a scope, the
-     * buckets contain the slots of that scope. Without a scope, they contain the scopes that both
-     * nodes replicate.
-     *
+     * Digests of the sender's records, grouped into buckets by leading hash bits. If {@code scope} is set, each bucket covers some records of that scope. If it is null, each bucket covers some of the scopes that both nodes replicate.
      * @param bits the number of hash bits; there are 2^bits buckets
      * @param first the index of the bucket that the first digest belongs to
      * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
@@ -77,7 +76,9 @@ public sealed interface GossipMessage {
     /** The digest of all stored records in one scope. Equal digests imply equal records. */
     record ScopeDigest(Scope scope, Bytes digest) {}
 
-    /** Lists all of the sender's records in one scope within a range of slot hashes. */
+    /**
+     * Lists the versions of all the sender's records in one scope, within a range of record identifiers (slot hashes).
+     */
     record Listing(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<ListedRecord> records)
             implements GossipMessage {
@@ -87,8 +88,7 @@ public sealed interface GossipMessage {
     }
 
     /**
-     * One record in a listing. A slot with two conflicting records of the same version is listed
-     * twice.
+     * The identifier ({@code slot}), version and content hash of one record in a listing. If the writer signed two conflicting records with the same version, both are listed.
      */
     record ListedRecord(Bytes slot, Version version, Bytes hash) {}
 
@@ -99,7 +99,9 @@ public sealed interface GossipMessage {
         }
     }
 
-    /** Requests the receiver's records for the given slots of one scope. */
+    /**
+     * Requests records of one scope from the receiver. {@code slots} contains the identifiers of the requested records.
+     */
     record Pull(Scope scope, List<Bytes> slots) implements GossipMessage {
         public Pull {
             slots = List.copyOf(slots);

@@ -161,8 +161,8 @@ final class PayloadCodec {
                 switch (proto.getCloudCni()) {
                     case "" -> Cni.SELVEDGE;
                     case "flannel" -> Cni.FLANNEL;
-                    // Treat plugins from newer versions as Calico, for which a node changes the
-                    // least on its host.
+                    // Treat an unknown CNI plugin from a newer version as Calico, because that mode
+                    // makes the fewest changes to the host.
                     default -> Cni.CALICO;
                 };
         return new CloudNetwork(

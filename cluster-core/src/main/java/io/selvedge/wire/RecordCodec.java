@@ -63,6 +63,10 @@ public final class RecordCodec {
                         .toByteArray());
     }
 
+/**
+     * Parses an encoded record without verifying its signature.
+     * @throws MalformedRecord if the record is larger than {@link #RECORD_SIZE_MAX} or has an invalid field
+     */
     public static Parts parse(Bytes record) throws MalformedRecord {
         if (record.size() > RECORD_SIZE_MAX) {
             throw new MalformedRecord(

@@ -25,16 +25,15 @@ public sealed interface ReportMessage {
     }
 
     /**
-     * Requests a new epoch in which no report sequence number has been used yet.
-     *
+     * Requests a new epoch, in which the node numbers its reports from 1 again. A node sends this request when its outbox file is new or may have lost data.
      * @param nonce identifies this request; the reply repeats it
      * @param previousEpoch the epoch of the reports on the node's disk; 0 if there are none
      */
     record Hello(long nonce, long previousEpoch) implements FromNode {}
 
     /**
-     * A batch of consecutive reports from one epoch.
-     *
+     * A batch of reports with consecutive sequence numbers.
+     * @param epoch the run of sequence numbers that the reports belong to, as assigned in a {@link Welcome}
      * @param base the lowest sequence number that the node still stores
      * @param first the sequence number of the first report in the batch
      */
@@ -50,11 +49,8 @@ public sealed interface ReportMessage {
     }
 
     /**
-     * Replies to a {@link Hello} with the new epoch. Only reports from this epoch are accepted from
-     * now on.
-     *
-     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was
-     *     none
+     * Replies to a {@link Hello} with a new epoch, in which the node's report numbering restarts. Reports from earlier epochs are no longer accepted.
+     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was none
      * @param first whether no report has ever been accepted from this node
      */
     record Welcome(

@@ -16,8 +16,7 @@ import io.selvedge.wire.proto.WelcomeProto;
 /** Encodes and decodes the report messages that nodes and gateways exchange. */
 public final class ReportMessageCodec {
     /**
-     * The maximum framing overhead of a batch in bytes. The next constant is the additional
-     * overhead per report.
+     * The maximum framing overhead of a report batch in bytes. Each report in the batch adds {@link #REPORT_OVERHEAD} bytes.
      */
     public static final int BATCH_OVERHEAD = 40;
 

@@ -102,8 +102,7 @@ public record AllocationTable(
     }
 
     /**
-     * Releases the pod CIDRs that a node claimed in its manifest. Pod CIDRs from pools remain
-     * allocated.
+     * Releases the pod CIDRs that are listed in a node's manifest. Pod CIDRs that were allocated to the node from a pod pool remain allocated.
      */
     public AllocationTable withoutClaims(String uid) {
         var fewer = pods;
@@ -114,7 +113,10 @@ public record AllocationTable(
         return with(fewer, podsByUid.plus(uid, own));
     }
 
-    /** Replaces the pod CIDRs that a node claims in its manifest with the given CIDRs. */
+    /**
+     * Replaces the pod CIDRs that were allocated from a node's manifest with the given CIDRs.
+     * @throws IllegalArgumentException if a CIDR overlaps another allocated pod CIDR
+     */
     public AllocationTable withClaims(String uid, IntentVersion version, Collection<Cidr> cidrs) {
         var next = withoutClaims(uid).withPods(uid, cidrs, false);
         return new AllocationTable(
@@ -153,8 +155,8 @@ public record AllocationTable(
     }
 
     /**
-     * Returns the fabric address that follows the highest allocated address, or null if the fabric
-     * CIDR is exhausted.
+     * Returns the fabric address that follows the highest allocated address, or null if the fabric CIDR is exhausted.
+     * @param first the lowest host number to allocate within the fabric CIDR
      */
     public @Nullable IpAddress nextAddress(long first) {
         long next = given.isEmpty() ? first : Math.max(first, fabricCidr.index(last()) + 1);
@@ -196,8 +198,7 @@ public record AllocationTable(
     }
 
     /**
-     * Returns the pod CIDRs of a node: those allocated from pools if the flag is true, otherwise
-     * those claimed in its manifest.
+     * Returns the pod CIDRs that a node got from pod pools if {@code fromPool} is true, and otherwise the pod CIDRs from its manifest.
      */
     public SortedSet<Cidr> podsOf(String uid, boolean fromPool) {
         var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));

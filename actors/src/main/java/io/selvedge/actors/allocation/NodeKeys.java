@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The public keys that a node is registered with.
- *
- * @param possession the node's {@link io.selvedge.replication.record.ProofOfPossession} for this
- *     authority, or empty if the node provided none
+ * @param possession the node's proof to this authority that it has the private keys (see {@link io.selvedge.replication.record.ProofOfPossession}), or empty if the node provided no proof
  */
 public record NodeKeys(
         RecordKey recordKey,

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A journaled entity event, converted to the form that is written to the audit tables.
- *
- * @param changes the changes that the event makes to the entity's current facts
+ * @param changes the changes that the event makes to the entity's state in the audit log
  * @param name the entity's display name from this event on, or null if the event sets no name
  */
 public record AuditEvent(HistoryEntry entry, List<FactChange> changes, @Nullable String name) {
@@ -23,9 +22,7 @@ public record AuditEvent(HistoryEntry entry, List<FactChange> changes, @Nullable
     }
 
     /**
-     * Returns this event with its timestamp corrected for wrong clocks. An authority decision, or a
-     * node's report that is dated later than its arrival, gets its arrival time, but no earlier
-     * than the entity's previous event. Other reports are unchanged.
+     * Returns this event with a timestamp that is protected against clock skew. Two kinds of events get their arrival time as their timestamp: decisions of the authority, and node reports that are dated later than their arrival. The new timestamp is never earlier than {@code previous}, the time of the entity's previous event. All other events are returned unchanged.
      */
     AuditEvent withCorrectedTime(Hlc previous) {
         var received = new Hlc(Math.max(0, entry.receivedAt().toEpochMilli()), 0);
@@ -37,7 +34,7 @@ public record AuditEvent(HistoryEntry entry, List<FactChange> changes, @Nullable
     }
 
     /**
-     * Returns the event's hybrid logical clock time in milliseconds since the epoch, at least 1.
+     * Returns the event's hybrid logical clock time as Unix time in milliseconds, at least 1.
      */
     long millis() {
         return Math.clamp(entry.happened().millis(), 1, IntervalTreeNode.LATEST);

@@ -9,8 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of an entity's state in the audit log, valid from one event until a later event replaces
- * it. Facts are stored as JSON, so subtypes and fields may be added but never renamed or removed.
+ * A piece of an entity's state in the audit log, such as a node's addresses or a tunnel's health. Each such "fact" is valid from one event until a later event replaces it. Facts are stored as JSON, so subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({
@@ -33,9 +32,7 @@ public sealed interface AuditFact {
 
     /**
      * The declaration of a node, with its roles, location and Communities.
-     *
-     * @param backbone the subjects of the node's backbone peers, or null if an earlier release
-     *     wrote the fact
+     * @param backbone the ids of the peers to which the node has tunnels for control traffic only, or null if an earlier release wrote this entry
      */
     record OfNode(
             String name,
@@ -50,16 +47,16 @@ public sealed interface AuditFact {
     /** The fabric address and pod CIDRs that are allocated to a node. */
     record Allotted(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
-    /** The error message that explains why a node's allocation claim was rejected. */
+    /**
+     * The error message that explains why a node's request for addresses and keys was rejected.
+     */
     record Problem(@JsonProperty("says") String message) implements AuditFact {}
 
     /**
      * The state of a tunnel as reported by one of its two nodes.
-     *
-     * @param reporter the subject of the reporting node
+     * @param reporter the id ({@code cluster/uid}) of the reporting node
      * @param detail a description of the tunnel's path
-     * @param undated whether the node found the tunnel in this state and no earlier state is on
-     *     record, so that the start of the state is unknown
+     * @param undated whether it is unknown when the tunnel entered this state; this is the case if the node did not observe the change and the audit log has no earlier state
      */
     record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
             implements AuditFact {
@@ -68,7 +65,9 @@ public sealed interface AuditFact {
         }
     }
 
-    /** The declaration of a Community, with the subjects of its members. */
+    /**
+     * The declaration of a Community, with the ids of its member nodes.
+     */
     record OfCommunity(List<String> members) implements AuditFact {}
 
     /** The declaration of a service. */

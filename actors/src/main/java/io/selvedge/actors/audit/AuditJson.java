@@ -7,7 +7,9 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.model.Cause;
 
-/** Converts facts and causes to and from the JSON that is stored in the audit tables. */
+/**
+ * Converts {@link AuditFact} and {@link Cause} values to and from the JSON that is stored in the audit tables.
+ */
 final class AuditJson {
     private static final ObjectMapper MAPPER =
             new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);

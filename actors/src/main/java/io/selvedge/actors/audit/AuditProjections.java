@@ -26,9 +26,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Runs the Akka projections that copy journal events into the audit tables. There is one projection
- * per slice of each entity kind. Each projection runs on one cloud node and fails over to another.
- * Rows and offsets commit in one transaction, so every event is recorded exactly once.
+ * Runs the Akka projections that copy journal events into the audit tables. The events of each entity kind are split into partitions (slices), with one projection per partition. Each projection runs on one cloud node and fails over to another. Rows and offsets commit in one transaction, so every event is recorded exactly once.
  */
 public final class AuditProjections implements ClusterComponent {
     /**
@@ -43,15 +41,16 @@ public final class AuditProjections implements ClusterComponent {
     private static final String NAME = "audit";
 
     /**
-     * The delay before the audit projections start. Entities recover from the same journal at
-     * startup and take priority, because callers wait for their decisions.
+     * The delay before the audit projections start. It lets the entities recover from the journal first, without competing with the projections for the database. Entities take priority because callers are waiting for their replies.
      */
     private static final Duration START_DELAY = Duration.ofSeconds(3);
 
     private final Journal journal;
     private final BooleanSupplier shouldWait;
 
-    /** The input of one projection: one slice of the events of one entity kind. */
+    /**
+     * The input of one audit projection: one partition (slice) of the events of one entity kind.
+     */
     record Source(EntityKind kind, ProjectionSlice slice) {
         static final List<Source> ALL =
                 Stream.of(EntityKind.values())

@@ -26,8 +26,7 @@ public interface AuditTrail {
     FabricStatus statusAt(Instant moment);
 
     /**
-     * Returns the current status of the fabric, including events that a fast clock has dated in the
-     * future.
+     * Returns the current status of the fabric. The status also reflects events with future timestamps, which come from a host whose clock runs ahead.
      */
     default FabricStatus status(Instant now) {
         return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);

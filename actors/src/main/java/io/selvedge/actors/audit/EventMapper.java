@@ -18,11 +18,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts a journaled entity event to an audit event. An instance collects the event's
- * human-readable summary, its cause and its changes to the entity's facts.
- *
- * @param origin the reporting node and the report's timestamps, or null for a decision of the
- *     authority
+ * Converts a journaled entity event to an audit event. An instance collects the event's human-readable summary, its cause and its changes to the entity's state in the audit log.
+ * @param origin the reporting node and the report's timestamps, or null for a decision of the authority
  */
 record EventMapper(
         String summary,
@@ -95,7 +92,11 @@ record EventMapper(
         return new EventMapper(summary, sanitized, origin, changes, name);
     }
 
-    /** Sets the event's cause to the given rule and intent version. */
+    /**
+     * Returns a copy whose cause is a change of the fabric's desired state (the intent).
+     * @param intent the version of the desired state that caused the event
+     * @param rule a human-readable reason, such as "declared in a manifest"
+     */
     EventMapper causedByIntent(IntentVersion intent, String rule) {
         var version = new Version(intent.epoch(), intent.revision());
         return because(Cause.of(rule, List.of("intent@" + version)));

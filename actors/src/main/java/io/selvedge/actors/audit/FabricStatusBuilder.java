@@ -25,13 +25,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the fabric's status from the audit facts that are valid at one point in time. Facts may be
- * added in any order.
+ * Builds the fabric's status from the pieces of entity state ({@link AuditFact}) that the audit log has for one point in time. The pieces may be added in any order.
  */
 final class FabricStatusBuilder {
     private static final String CONNECTOR = Role.CONNECTOR.toString();
 
-    /** A fact about an entity, with the time since which the fact has been valid. */
+    /**
+     * A piece of an entity's state from the audit log, with the time since which it has been valid.
+     */
     record DatedFact(EntityId entity, Instant since, AuditFact fact) {}
 
     private final Map<String, AuditFact.Allotted> allocations = new HashMap<>();
@@ -111,9 +112,7 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Builds a tunnel's status from the reports of its nodes. The tunnel is omitted unless both
-     * nodes are declared, because a removed node does not report the end of its tunnels, and a node
-     * may report a peer that never existed.
+     * Builds a tunnel's status from the reports of its two nodes. The tunnel is omitted unless both nodes are currently declared. This filters out the tunnels of removed nodes, which never report that their tunnels are gone, and tunnels to reported peers that never existed.
      */
     private Stream<Tunnel> tunnel(String id, List<End> reports) {
         var ends = List.of(id.split("\\|", 2));
@@ -142,8 +141,7 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns the time of the tunnel's last state change. A node that only found the tunnel in the
-     * state that its peer had already reported does not mark a change.
+     * Returns the time of the tunnel's last state change, normally the time of the latest report. If the latest report merely confirms the state that the peer had already reported, returns the time of the peer's report instead.
      */
     private Instant since(String id, List<End> reports) {
         var byTime = reports.stream().sorted(Comparator.comparing(End::since)).toList();
@@ -159,8 +157,7 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns whether a tunnel is used only for control traffic: one node lists the other as a
-     * backbone peer, neither node is a connector, and they share no Community.
+     * Returns whether a tunnel is a backbone tunnel, which is used only for control traffic. That is the case if one node lists the other as a backbone peer, neither node is a connector, and the nodes share no Community.
      */
     private boolean isBackbone(String one, String other) {
         var a = node(one);
@@ -184,8 +181,7 @@ final class FabricStatusBuilder {
     }
 
     /**
-     * Returns the name of the node with the given subject, or the subject itself if no such node is
-     * declared at this time.
+     * Returns the name of the node with the given id ({@code cluster/uid}), or the id itself if no such node is declared at the queried time.
      */
     private String name(String subject) {
         var node = node(subject);

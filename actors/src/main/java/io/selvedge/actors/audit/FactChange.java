@@ -5,12 +5,10 @@ package io.selvedge.actors.audit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change that an event makes to the current facts about an entity in the audit log.
- *
- * @param part the aspect of the entity that changes; each part has at most one fact at a time
- * @param fact the new fact, or null if the part no longer has a fact
- * @param isFound whether the fact may already have been true before the event; if the same fact is
- *     on record, that fact keeps its start time
+ * A change that an event makes to an entity's state in the audit log. The state consists of parts, such as a node's declaration and its addresses, and each part has at most one value ({@link AuditFact}) at a time.
+ * @param part the name of the part that changes
+ * @param fact the new value, or null to clear the part
+ * @param isFound whether the value may already have been true before the event; if so, an equal stored value retains its start time
  */
 public record FactChange(String part, @Nullable AuditFact fact, boolean isFound) {
     public FactChange(String part, @Nullable AuditFact fact) {
@@ -18,8 +16,7 @@ public record FactChange(String part, @Nullable AuditFact fact, boolean isFound)
     }
 
     /**
-     * Returns whether this change only confirms the previous fact, which then remains in effect
-     * with its original start time.
+     * Returns whether this change only repeats the value that the audit log already has. The stored value then retains its original start time.
      */
     boolean confirms(@Nullable AuditFact previous) {
         return isFound
@@ -29,8 +26,7 @@ public record FactChange(String part, @Nullable AuditFact fact, boolean isFound)
     }
 
     /**
-     * Returns the fact that replaces the previous fact. A tunnel state that a node found without
-     * any earlier state on record is marked as undated.
+     * Returns the value to store in the audit log in place of {@code previous}. A tunnel state is marked as having an unknown start time if the node did not observe the change and there is no previous state.
      */
     @Nullable AuditFact after(@Nullable AuditFact previous) {
         return isFound && previous == null && fact instanceof AuditFact.TunnelEnd end

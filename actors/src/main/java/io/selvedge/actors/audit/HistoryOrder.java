@@ -11,11 +11,7 @@ import java.util.Set;
 
 /**
  * Sorts the history entries of one entity into the order in which they happened.
- *
- * <p>Entries are sorted by time, except for the removal of a tunnel. The two nodes of a tunnel poll
- * its state at different times and have different clocks. A tunnel works only while both nodes have
- * it, so one node's report of a working tunnel is placed before the other node's removal,
- * regardless of the timestamps.
+ * <p>Entries are sorted by timestamp, with one exception. If one node reports a working tunnel after its peer has reported the tunnel's removal, the removal is moved after that report. A tunnel cannot work once either node has removed it, so such timestamps only reflect the different clocks and polling times of the two nodes.
  */
 final class HistoryOrder {
     static final Comparator<HistoryEntry> BY_TIME =

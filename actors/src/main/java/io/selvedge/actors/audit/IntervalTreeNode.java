@@ -14,10 +14,14 @@ import java.util.List;
  * topmost node that it contains.
  */
 final class IntervalTreeNode {
-    /** The special tree node of intervals that have not ended. It does not represent a time. */
+    /**
+     * The reserved interval tree node under which time intervals that have not ended yet are stored. Unlike ordinary tree nodes, this value does not represent a time.
+     */
     static final long OPEN = -1;
 
-    /** The special tree node of intervals without a fact. Queries never search this node. */
+    /**
+     * The reserved interval tree node for time intervals in which a part of an entity's state has no value, for example after a removal. Queries never search this node.
+     */
     static final long NO_FACT = -2;
 
     /** The end time of an open interval, which is later than any real time. */
@@ -45,14 +49,15 @@ final class IntervalTreeNode {
         return last & -Long.highestOneBit((begins - 1) ^ last);
     }
 
-    /** Returns the tree nodes before {@code moment} whose intervals may extend past that time. */
+    /**
+     * Returns the interval tree nodes that a query for the given time must search and that represent earlier times. An interval under such a node contains {@code moment} if it ends after {@code moment}.
+     */
     static List<Long> before(long moment) {
         return ancestors(moment).stream().filter(node -> node < moment).toList();
     }
 
     /**
-     * Returns the tree nodes at or after {@code moment} whose intervals may have started by that
-     * time.
+     * Returns the interval tree nodes that a query for the given time must search and that represent the same or later times. An interval under such a node contains {@code moment} if it starts at or before {@code moment}.
      */
     static List<Long> from(long moment) {
         return ancestors(moment).stream().filter(node -> node >= moment).toList();

@@ -50,8 +50,8 @@ final class JdbcAuditRecorder {
     }
 
     /**
-     * Records each entity's next events once, and skips events that were recorded before. If this
-     * method throws, the caller must roll the transaction back.
+     * Writes events to the audit tables, skipping events that are already recorded. If this method throws, the caller must roll the transaction back.
+     * @throws IllegalArgumentException if an entity's sequence numbers have a gap
      */
     void record(List<AuditEvent> events) throws SQLException {
         var fresh = fresh(events);
@@ -89,8 +89,7 @@ final class JdbcAuditRecorder {
     }
 
     /**
-     * Reads an entity's first history row in the given sort order. Both orders in use have an
-     * index.
+     * Reads an entity's first history row in the given SQL sort order. The table has an index for each order that callers pass.
      */
     private Position first(EntityId entity, String order) throws SQLException {
         var sql =

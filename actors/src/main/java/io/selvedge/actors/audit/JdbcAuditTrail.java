@@ -90,9 +90,7 @@ public final class JdbcAuditTrail implements AuditTrail {
     }
 
     /**
-     * Builds the SQL query for the facts that are valid at a time. The numbers are computed here,
-     * so they are safe to inline, which lets both H2 and PostgreSQL plan the query for the actual
-     * values.
+     * Builds the SQL query for the state of all entities at a time, given as Unix time in milliseconds. Numbers are inlined instead of being bound as parameters, so that H2 and PostgreSQL plan the query for the actual values. Inlining is safe because this method computes all the numbers itself.
      */
     private static String factsAtSql(long millis) {
         var select = "SELECT kind, entity, begins, fact FROM standing s ";

@@ -10,9 +10,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the time interval during which each audit fact is valid. A new fact ends the interval of
- * the previous fact. A fact that arrives late and belongs between two others is valid until the
- * following fact starts.
+ * Stores the time interval during which each piece of entity state ({@link AuditFact}) is valid. A new value ends the interval of the previous value. A value that arrives late is inserted at its own timestamp and is valid until the next stored value starts.
  */
 final class JdbcFactIntervals implements AutoCloseable {
     private static final String FROM_PART =

@@ -20,7 +20,7 @@ public final class AckedCommands {
     private IntentVersion version = IntentVersion.NONE;
 
     /**
-     * Clears the cache unless the current intent version is the version that this sender last saw.
+     * Clears the cache of acknowledged commands if the fabric's desired state (intent) has a different version than this sender expects. A different version means that the entities may have received commands from another sender.
      */
     public void resume(IntentVersion current) {
         if (!current.equals(version)) {
@@ -33,14 +33,15 @@ public final class AckedCommands {
         desired.clear();
     }
 
-    /** Advances the expected intent revision by the number of changes that this sender has made. */
+    /**
+     * Advances the expected revision of the desired state (intent) by the number of changes that this sender has made, so that its own changes do not invalidate the cache.
+     */
     public void advance(int changes) {
         version = new IntentVersion(version.epoch(), version.revision() + changes);
     }
 
     /**
-     * Returns whether a command differs from the entity's last acknowledged command. If so, the old
-     * acknowledgement is discarded until the entity replies.
+     * Returns whether a command differs from the last command that the entity acknowledged. If so, the cached acknowledgement is discarded, so that commands are sent to the entity until it acknowledges one again.
      */
     boolean needsSending(EntityId to, EntityCommand command) {
         boolean changed = !desired(command).equals(desired.get(to));

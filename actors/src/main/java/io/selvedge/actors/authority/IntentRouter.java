@@ -58,8 +58,7 @@ public final class IntentRouter {
     private final IntentRouterCache cache;
 
     /**
-     * Creates a router for an intent in which no node's keys are revoked.
-     *
+     * Creates a router for a desired state (intent) in which no node's keys are revoked.
      * @param keys the registered keys of each node, by node name
      */
     public IntentRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
@@ -67,8 +66,7 @@ public final class IntentRouter {
     }
 
     /**
-     * Creates a router that reuses cached results from earlier intents.
-     *
+     * Creates a router that reuses the digest and service specs that were computed for the previous desired state (intent).
      * @param revoked the names of the nodes that are removed because their keys were revoked
      * @param cache the cache that the caller reuses for successive intents
      */
@@ -121,10 +119,8 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands for the Fabric entity, which must be sent in order. The intent takes
-     * effect only when the remaining changes fit in one command. If this method returns several
-     * commands, send them, read the directory again and call this method again.
-     *
+     * Returns the commands that apply the desired state (intent) to the Fabric entity. They must be sent in order.
+     * <p>A large change is split into several commands, which do not yet make the intent current. In that case, send them, read the node directory again and call this method again to get the final command.
      * @param known the current directory of the fabric's nodes
      * @param localRoutes the prefixes that the authority's host already has routes to
      * @param randomBytes 32 random bytes
@@ -172,8 +168,7 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands for the node, Community and service entities. The result is empty if the
-     * directory belongs to a different intent.
+     * Returns the commands that apply the desired state (intent) to the node, Community and service entities. The result is empty unless the node directory shows that the Fabric entity has accepted this intent.
      */
     public Routes route(NodeDirectory directory) {
         return route(directory, new AckedCommands());
@@ -206,12 +201,8 @@ public final class IntentRouter {
     }
 
     /**
-     * Returns the commands that deliver the authority's records found in the fabric to the entities
-     * that own them, so that an entity can recover records that its journal lost. Send these
-     * commands at startup, before any intent, and repeat them until no entity persists a new event.
-     *
-     * @param owners maps each record to its entity, based on the directory or, if the journal was
-     *     lost, on the record alone
+     * Returns the commands that let entities recover the records that their journals have lost. Each of the given records, which were collected from nodes, is addressed to the entity that published it. Send these commands at startup, before any desired state, and repeat them until no entity persists a new event.
+     * @param owners maps each record to the entity that published it
      */
     public static List<CommandEnvelope> recoveryCommands(
             SlotOwners owners, Collection<SignedRecord> records) {
@@ -238,7 +229,9 @@ public final class IntentRouter {
         };
     }
 
-    /** The state of one routing pass over an intent. */
+    /**
+     * Collects the commands and problems during one translation of the desired state into commands for the node, Community and service entities.
+     */
     private final class RoutingPass {
         private final NodeDirectory directory;
         private final AckedCommands acked;

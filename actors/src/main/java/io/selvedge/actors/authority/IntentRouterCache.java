@@ -17,8 +17,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the digest and the service specs of the last intent. Comparing a large intent is cheap,
- * but hashing and routing it is expensive. Not thread-safe.
+ * Caches the digest and the service specs that were computed from the last desired state (intent). Checking whether a large intent has changed is much cheaper than computing these results again. Not thread-safe.
  */
 public final class IntentRouterCache {
     private final Memo<PlacedService, ServiceSpec> specs = new Memo<>();
@@ -26,24 +25,20 @@ public final class IntentRouterCache {
     private String digest = "";
 
     /**
-     * The parts of an intent that its digest covers. Only the names of services are included,
-     * because pods change constantly and the Fabric entity does not need a new revision for each
-     * change. The component names are part of the digest and must not change.
+     * The parts of the desired state (intent) that its digest covers. Services are represented only by their names. Their pods change constantly, and including the pods would create a new revision in the Fabric entity for each change. The component names are part of the digest and must not change.
      */
     private record DigestInput(
             Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<String> services) {}
 
     /**
      * The cache key of a service spec: the service and the nodes that run its pods.
-     *
-     * @param nodes the subjects of the nodes that run the pods, in order; null for a node that is
-     *     not in the fabric
+     * @param nodes the ids of the nodes that run the pods, in order; an element is null for a node that is not in the fabric
      */
     private record PlacedService(ServiceIntent service, List<@Nullable Subject> nodes) {}
 
     /**
-     * Returns the service spec to publish, with each pod's node name resolved to a subject through
-     * the given map.
+     * Returns the service spec to publish, in which each pod's node name is replaced by the node's id.
+     * @param present the ids of the fabric's current nodes, by node name
      */
     ServiceSpec spec(String name, ServiceIntent service, Map<String, Subject> present) {
         var nodes = new ArrayList<@Nullable Subject>();

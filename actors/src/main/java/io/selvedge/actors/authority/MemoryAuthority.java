@@ -88,8 +88,7 @@ public final class MemoryAuthority {
     }
 
     /**
-     * Returns the mapping from record slots to the entities that write them, based on the Fabric
-     * entity's current state.
+     * Returns the mapping that determines which entity publishes each record, based on the Fabric entity's current state.
      */
     public SlotOwners slotOwners() {
         return new SlotOwners(
@@ -145,8 +144,7 @@ public final class MemoryAuthority {
     }
 
     /**
-     * Returns the receipt that the target entity would now send for the given command, or null if
-     * the command has no receipt.
+     * Returns the acknowledgement that the target entity would now send to a node for a command that delivers the node's reports. Returns null for commands that are not acknowledged to a node.
      */
     public @Nullable Receipt receipt(CommandEnvelope envelope) {
         return host(envelope.to()).receipt(envelope.command());
@@ -290,8 +288,7 @@ public final class MemoryAuthority {
         }
 
         /**
-         * Simulates a crash during a command: persists a random prefix of its events, recovers the
-         * state from the journal, and returns the persisted events.
+         * Simulates a crash during a command: persists only the first events of the command, a random number of them, and then recovers the state from the journal. Returns the persisted events.
          */
         List<E> crash(EntityCommand command, RandomGenerator random) {
             var events = entity.decide(state, commands.cast(command)).events();

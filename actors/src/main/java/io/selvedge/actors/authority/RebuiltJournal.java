@@ -21,17 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replacement for a lost authority journal, rebuilt from the signed records that nodes store.
- *
- * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked
- * keys, the published records, and an epoch that is higher than the epoch of any record. Rebuilding
- * signs nothing. Unpublished data cannot be recovered: node reports are lost, and pod pools and
- * other settings must be read from the intent again.
- *
+ * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked keys and the published records. Rebuilding signs nothing. Data that was never published cannot be recovered: node reports are lost, and pod pools and other settings must be read from the manifests again.
  * @param history the rebuilt events, in a valid order
  * @param nodes the names of the nodes whose grants were found
  * @param named the Community and service entities
- * @param narrow the name of an edge whose own subscriptions cover all of these records, which means
- *     that the records may be incomplete; null if there is no such edge
+ * @param epoch the new epoch (the major part of a record version), which is higher than the epoch of any collected record
+ * @param narrow the name of an edge that replicates all of the collected records, or null if there is no such edge; an edge stores only part of the fabric's records, so if they all came from that edge, other records may be missing
  */
 public record RebuiltJournal(
         List<JournaledEvent> history,
@@ -45,12 +40,9 @@ public record RebuiltJournal(
 
     /**
      * Rebuilds an authority's journal from records that were collected from nodes.
-     *
      * @param root the root key under which grants are trusted
-     * @param authority the public key of the authority whose records are recovered; the private key
-     *     is not needed
-     * @param signedRecords verified records from any writers, possibly with several versions of one
-     *     slot
+     * @param authority the public key of the authority whose records are recovered; the private key is not needed
+     * @param signedRecords verified records from any writers, possibly with several versions of the same record
      * @throws IllegalArgumentException if the records do not include the fabric settings
      */
     public static RebuiltJournal of(
@@ -97,8 +89,7 @@ public record RebuiltJournal(
     }
 
     /**
-     * A signer that always fails. Entities do not sign while they recover records, because they
-     * have no desired state before the first intent.
+     * A signer that always throws, used while a journal is rebuilt without the authority's private key. It is never expected to be called, because entities sign records only after they have received a desired state.
      */
     private record FailingSigner(RecordKey key) implements Signer {
         @Override

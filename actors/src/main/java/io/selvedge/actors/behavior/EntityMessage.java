@@ -28,8 +28,7 @@ public sealed interface EntityMessage {
             implements EntityMessage, HmacMessage {}
 
     /**
-     * A read-only query for an entity. Older releases send this message without a query, and such a
-     * message is rejected.
+     * A read-only query for an entity. The constructor rejects a null query, which is how this message arrives from older releases.
      */
     record Look(EntityQuery<?> query, ActorRef<Sight> replyTo)
             implements EntityMessage, HmacMessage {
@@ -46,14 +45,10 @@ public sealed interface EntityMessage {
 
     /**
      * An entity's reply to a command.
-     *
      * @param decided the number of events that the command persisted
      * @param problems messages that each describe an error and its fix
-     * @param outgoing the commands that the caller must forward to other entities; an entity that
-     *     sends its own commands returns only a pending allocation claim, so that the caller learns
-     *     if the claim is rejected
-     * @param receipt the receipt for the reporting node, or null if the command did not come from a
-     *     node
+     * @param outgoing the commands that the caller must forward to other entities. A sharded entity sends its commands itself and lists only a node's pending request for addresses here. By forwarding that request, the caller learns whether it is rejected.
+     * @param receipt the acknowledgement for the node that sent reports, or null if the command did not come from a node
      */
     record Outcome(
             int decided,

@@ -98,9 +98,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Lets the entities recover any of their records that exist in the fabric but are missing from
-     * the journal. Call this method before applying an intent; otherwise the entities could reuse
-     * record versions.
+     * Lets the entities recover records that they published earlier but that are missing from the journal, for example after a restore from a backup. Call this method before applying a desired state. Otherwise an entity could sign a new record with a version number that it has already used.
      */
     public void recoverRecords(Collection<SignedRecord> records)
             throws NoReplyException, InterruptedException {
@@ -118,8 +116,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Makes the next reconciliation resend all commands. Call this method some time after a
-     * timeout, because a delayed command may still arrive and undo a later command.
+     * Makes the next reconciliation resend all commands, including acknowledged commands. Call this method some time after a command has timed out. That command may still arrive late and overwrite newer desired state, which resending restores.
      */
     public void forceResend() {
         acked.clear();
@@ -181,7 +178,8 @@ public final class IntentReconciler {
         int changes = 0;
         for (var change : fabricRoutes.outgoing()) {
             if (sendAll(List.of(change), problems, _ -> {}) == 0) {
-                // The change was rejected or already applied. The next directory read shows which.
+                // No event was persisted, so the change was either rejected or already applied. The
+                // next read of the node directory shows which.
                 break;
             }
             changes++;
@@ -196,8 +194,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Returns the node directory. The cached directory is reused unless the first page shows a
-     * change.
+     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If the first page shows that the directory has not changed, returns the cached copy instead.
      */
     private NodeDirectory directory() throws NoReplyException, InterruptedException {
         var read = page(NodeDirectory.PageQuery.FIRST);
@@ -218,8 +215,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Looks up the owners of the given records. A revocation belongs to the entity of the node that
-     * had the revoked key.
+     * Returns the mapping from the given records to the entities that published them. For key revocations, this queries the Fabric entity for the node that owned each revoked key.
      */
     private SlotOwners slotOwners(Collection<SignedRecord> records)
             throws NoReplyException, InterruptedException {
@@ -267,8 +263,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Sends a command and forwards the allocation claim that it triggers, if any, so that the
-     * outcome includes a rejection of the claim.
+     * Sends a command to an entity. If the command makes a node request addresses and keys, also forwards that request to the Fabric entity. The returned outcome therefore includes the error if the request is rejected.
      */
     private CompletionStage<Outcome> send(CommandEnvelope envelope) {
         return entities.send(envelope)

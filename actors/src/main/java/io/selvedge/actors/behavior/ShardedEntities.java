@@ -44,17 +44,14 @@ import java.util.function.Supplier;
  */
 public final class ShardedEntities implements EntityClient {
     /**
-     * The timeout for one attempt to reach an entity. A message to a failed cloud node is lost, so
-     * it is retried and reaches the entity's next owner. If only the reply was lost, the retry
-     * persists no events.
+     * The timeout for one attempt to reach an entity. A message is lost if the cloud node that runs the entity fails. The retry then reaches the entity on the cloud node that takes it over. Retries are safe, because a repeated command persists no duplicate events.
      */
     private static final Duration ASK_TIMEOUT = Duration.ofMillis(2_500);
 
     private static final int MAX_ATTEMPTS = 4;
 
     /**
-     * The extra time after which a request fails even if Akka's own timeout never fires, as happens
-     * when the actor system terminates.
+     * The time that is added to Akka's request timeout to get a fallback timeout. The fallback is needed because Akka's own timeout never fires after the actor system has terminated.
      */
     private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(500);
 

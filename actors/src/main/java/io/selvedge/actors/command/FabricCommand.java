@@ -73,18 +73,14 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Requests a node's unique fabric address, pod CIDRs and keys. The Fabric entity answers every
-     * request, including a repeated request.
-     *
-     * @param mandate the intent version that declared the node; a claim with a later version
-     *     supersedes an earlier claim
+     * Requests a fabric address and pod CIDRs for a node, and reserves its keys. The Fabric entity also answers a repeated request, but ignores a superseded request.
+     * @param mandate the version of the desired state (intent) that declared the node; a request with a later version supersedes an earlier request
      */
     record Allocate(String uid, IntentVersion mandate, AllocationClaim claim)
             implements FabricCommand {}
 
     /**
-     * Delivers the Fabric entity's own records that were found in the fabric, so that it can
-     * recover any that its journal lost.
+     * Delivers records that the Fabric entity published earlier and that nodes still store, so that the entity can recover any that its journal has lost.
      */
     record Found(List<SignedRecord> records) implements FabricCommand {
         public Found {
@@ -93,9 +89,7 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * Reports that the fabric has records that are missing from an entity's journal, so that the
-     * Fabric entity starts a higher epoch.
-     *
+     * Reports that an entity has recovered records that its journal had lost. The Fabric entity then increases the epoch (the major part of record versions), so that new records supersede all lost records.
      * @param version the highest version of the recovered records
      * @param lost the node's recovered allocation, or null if none was found
      */

@@ -34,19 +34,17 @@ public sealed interface NodeCommand extends EntityCommand {
     record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
 
     /**
-     * The Fabric entity's acceptance of a node's allocation claim, with the allocated addresses.
+     * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated addresses.
      */
     record Grant(AllocationClaim claim, NodeAllocation allocation) implements NodeCommand {}
 
     /**
-     * The Fabric entity's rejection of a node's allocation claim. The node's previous allocation
-     * remains valid.
+     * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous allocation remains valid.
      */
     record Refuse(AllocationClaim claim, String problem) implements NodeCommand {}
 
     /**
-     * Delivers the Node entity's own records that were found in the fabric, so that it can recover
-     * any that its journal lost.
+     * Delivers records that the Node entity published earlier and that nodes still store, so that the entity can recover any that its journal has lost.
      */
     record Found(List<SignedRecord> records) implements NodeCommand {
         public Found {
@@ -54,7 +52,9 @@ public sealed interface NodeCommand extends EntityCommand {
         }
     }
 
-    /** A node's request for a new epoch in which to number its reports. */
+    /**
+     * A node's request to start a new numbering sequence (epoch) for the reports that it sends to the authority.
+     */
     record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
 
     /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */

@@ -39,8 +39,7 @@ public interface Entity<C extends EntityCommand, E, S> {
     }
 
     /**
-     * Returns the receipt to send to a reporting node after the events of its command are
-     * persisted, or null if the command has no receipt.
+     * Returns the acknowledgement to send to a node once the reports in its command are persisted. Returns null for commands that are not acknowledged to a node.
      */
     default @Nullable Receipt receipt(S state, C command) {
         return null;

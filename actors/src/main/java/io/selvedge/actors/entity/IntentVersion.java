@@ -3,11 +3,9 @@
 package io.selvedge.actors.entity;
 
 /**
- * The version of the intent that a command is based on. Entities ignore a command whose version is
- * older than a version that they have already accepted.
- *
- * @param epoch the authority's epoch, which is also the epoch of the resulting records
- * @param revision the revision number of the intent
+ * The version of the fabric's desired state (intent) that a command is based on. An entity ignores a command that is older than the last version that it accepted.
+ * @param epoch the major version, which increases when the authority's journal is restored; the resulting records have the same epoch
+ * @param revision the minor version, which increases with each change of the desired state
  */
 public record IntentVersion(long epoch, long revision) {
     public static final IntentVersion NONE = new IntentVersion(0, 0);

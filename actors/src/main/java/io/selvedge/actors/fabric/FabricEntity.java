@@ -47,9 +47,7 @@ import java.util.TreeMap;
 import org.pcollections.PSortedMap;
 
 /**
- * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs
- * and keys to nodes. It is the only allocator and runs as a single sharded instance, so concurrent
- * claims never receive the same resource.
+ * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs and keys to nodes. It is the only allocator and runs as a single sharded instance, so two nodes never receive the same resource, even if they request it concurrently.
  */
 public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
     private final Signer signer;

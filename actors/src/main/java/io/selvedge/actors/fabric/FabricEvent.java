@@ -41,12 +41,13 @@ public sealed interface FabricEvent {
     /** The fabric was created, and the CIDR for its fabric addresses was chosen. */
     record Created(String cluster, long epoch, Cidr fabricCidr) implements FabricEvent {}
 
-    /** A complete intent was accepted and is now the current intent. */
+    /**
+     * The Fabric entity accepted a complete new version of the desired state (intent), which is now the current version.
+     */
     record Intended(long revision, String digest, FabricIntent fabric) implements FabricEvent {}
 
     /**
-     * One chunk of a large membership change was accepted. The fabric has no current intent until
-     * the final chunk is accepted.
+     * The Fabric entity accepted one chunk of a membership change that is too large for one message. The new desired state (intent) becomes current only when the final chunk is accepted.
      */
     record IntendedInPart(long revision) implements FabricEvent {}
 
@@ -77,8 +78,8 @@ public sealed interface FabricEvent {
     record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
 
     /**
-     * A node claimed the pod CIDRs in its manifest, which replace the pod CIDRs that it claimed
-     * before.
+     * The pod CIDRs in a node's manifest were allocated to the node. They replace the pod CIDRs from its previous manifest.
+     * @param mandate the version of the desired state (intent) that contains the manifest
      */
     record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
@@ -94,8 +95,7 @@ public sealed interface FabricEvent {
     record KeySpent(RecordKey key) implements FabricEvent {}
 
     /**
-     * The authority started a new epoch. Records published from now on have higher versions than
-     * all earlier records.
+     * The authority increased its epoch, the major part of record versions. Records published from now on therefore supersede all earlier records.
      */
     record EpochBegun(long epoch) implements FabricEvent {}
 

@@ -23,7 +23,9 @@ import org.pcollections.TreePMap;
     @JsonSubTypes.Type(name = "founded", value = FabricState.Founded.class)
 })
 public sealed interface FabricState {
-    /** The state of the Fabric entity before the first intent has created the fabric. */
+    /**
+     * The state of the Fabric entity before the fabric has been created, which happens when the first desired state arrives.
+     */
     record Unborn() implements FabricState {}
 
     /**
@@ -84,9 +86,8 @@ public sealed interface FabricState {
     }
 
     /**
-     * The directory entry for a node name.
-     *
-     * @param wanted whether the current intent declares the node
+     * The membership of one node in the fabric, stored under the node's name.
+     * @param wanted whether the current desired state (intent) declares the node; false for a removed node
      * @param revision the intent revision that added the node, or added it again after a removal
      */
     record Member(String uid, boolean wanted, long revision) {}

@@ -29,9 +29,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a node's claim for a fabric address, pod CIDRs and keys on behalf of the Fabric entity. A
- * claim is either granted completely or rejected with a reason. A claim that is repeated after a
- * crash or a lost reply gets the same allocation.
+ * Handles a node's request (claim) for a fabric address, pod CIDRs and keys on behalf of the Fabric entity. A request is either granted completely or rejected with a reason. A request that is repeated after a crash or a lost reply gets the same allocation.
  */
 final class NodeAllocator {
     /**
@@ -84,9 +82,7 @@ final class NodeAllocator {
     }
 
     /**
-     * Returns whether a later claim or a later epoch supersedes this claim. After a backup is
-     * restored, each node is declared again and sends a new claim, once the allocations made since
-     * the backup have been recovered from the fabric.
+     * Returns whether this allocation request is outdated and must be ignored. It is outdated if the node has since made a newer request, or if it was made before the journal was restored from a backup. After a restore, each node sends a new request once the allocations made since the backup have been recovered.
      */
     private boolean isSuperseded() {
         return version.epoch() < state.published().epoch()

@@ -112,8 +112,7 @@ final class GrantPublisher {
     }
 
     /**
-     * Returns the proof of possession to include in the grant. A proof that was made for another
-     * authority is omitted, because nodes would reject the grant.
+     * Returns the node's proof that it has its private keys, for inclusion in its grant. Returns empty bytes if the proof was made for a different authority, because other nodes would reject a grant with such a proof.
      */
     private Bytes possession(
             Wanted declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {

@@ -29,9 +29,7 @@ final class NodeClaims {
     private NodeClaims() {}
 
     /**
-     * Returns the allocation claim for the node's desired state. Returns null, which leaves the
-     * allocation unchanged, if the node is not declared, if its keys are revoked, or if Calico took
-     * over its pods after its grant was published.
+     * Returns the request for addresses and keys that matches the node's desired state. Returns null if the node's allocation must not change: the node is not declared, its keys are revoked, or Calico took over its pods after its grant was published.
      */
     static @Nullable AllocationClaim claim(NodeState state) {
         if (!(state instanceof Wanted declared)) {
@@ -60,8 +58,7 @@ final class NodeClaims {
     }
 
     /**
-     * Returns the keys in the node's published grant or, if there is no grant, in its last granted
-     * claim.
+     * Returns the keys in the node's published grant. If there is no grant, returns the keys in its last accepted allocation request, or null if there is none.
      */
     private static @Nullable NodeKeys last(Wanted declared) {
         var grant = grant(declared);
@@ -82,7 +79,9 @@ final class NodeClaims {
         return null;
     }
 
-    /** Returns whether the node's current allocation claim has not been granted yet. */
+    /**
+     * Returns whether the Fabric entity has not yet granted the node's current request for addresses and keys.
+     */
     static boolean isPending(NodeState state) {
         var claim = claim(state);
         return claim != null && !claim.equals(state.past().claim());
@@ -115,7 +114,8 @@ final class NodeClaims {
         var last = published.record(RecordType.NODE_GRANT, node);
         if (last != null
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant grant) {
-            // The manifest pod CIDRs of a removed node may have been assigned to other nodes since.
+            // Do not restore the pod CIDRs of a removed node, because they may since have been
+            // assigned to other nodes.
             var pods = published.isLive(last) ? grant.podCidrs() : new TreeSet<Cidr>();
             lost =
                     new LostAllocation(

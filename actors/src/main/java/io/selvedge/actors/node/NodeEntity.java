@@ -24,10 +24,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event-sourced entity that manages one node, identified by the node's subject. When the node
- * is declared, the entity claims its addresses and keys from the Fabric entity, and then publishes
- * a grant until the node is removed. The entity also journals each of the node's reports exactly
- * once and forwards tunnel reports to the Tunnel entities.
+ * The event-sourced entity that manages one node. When the node is declared, the entity requests its addresses and keys from the Fabric entity. It then publishes the node's grant (its signed membership record) until the node is removed. The entity also journals each of the node's reports exactly once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
     private final Subject node;
@@ -90,10 +87,8 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * Journals a node's new desired state. A node that was added again must have been removed in
-     * between, so its old keys are revoked even if the removal command never arrived. This is
-     * skipped if records were recovered since the last declaration, because their keys may belong
-     * to the node's newer membership, which the journal lost.
+     * Journals a node's new desired state.
+     * <p>If the desired state shows that the node was removed and added again, but the removal command never arrived, this method first journals the removal, which revokes the node's old keys. That step is skipped if records were recovered after a journal restore. The recovered grant may already contain the node's new keys, which must not be revoked.
      */
     private void declare(
             DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
@@ -135,8 +130,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * Returns the commands to resend: an allocation claim until it is granted, tunnel reports until
-     * they are journaled, and a notification of lost records until a higher epoch starts.
+     * Returns the unanswered commands to resend: the node's request for addresses until it is granted, tunnel reports until they are journaled, and the notification that the journal lost records until the Fabric entity has reacted to it.
      */
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {

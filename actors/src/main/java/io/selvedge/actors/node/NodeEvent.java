@@ -51,10 +51,14 @@ public sealed interface NodeEvent {
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RemovalReason why)
             implements NodeEvent {}
 
-    /** The Fabric entity granted the node's claim for addresses and keys. */
+    /**
+     * The Fabric entity granted the node's request for addresses and keys.
+     */
     record Granted(AllocationClaim claim, NodeAllocation allocation) implements NodeEvent {}
 
-    /** The Fabric entity rejected the node's claim for addresses and keys. */
+    /**
+     * The Fabric entity rejected the node's request for addresses and keys.
+     */
     record Refused(AllocationClaim claim, String problem) implements NodeEvent {}
 
     /** A record that was missing from a restored journal was recovered from the fabric. */
@@ -64,8 +68,7 @@ public sealed interface NodeEvent {
     record Published(SignedRecord record) implements NodeEvent {}
 
     /**
-     * The node restarted its report numbering at 1 in a new epoch. Reports from earlier epochs are
-     * no longer accepted.
+     * The node started a new numbering sequence (epoch) for its reports, starting at 1. Reports from earlier sequences are no longer accepted.
      */
     record EpochOpened(long epoch, long nonce, Instant receivedAt) implements NodeEvent {}
 
@@ -84,9 +87,7 @@ public sealed interface NodeEvent {
     record Reported(ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt)
             implements NodeEvent {
         /**
-         * Creates the event for a report. A report type that the previous release does not know is
-         * journaled as raw bytes, as that release would do, so that a rollback can still read the
-         * journal.
+         * Creates the journal event for a node's report. Peer inventory reports are stored as raw bytes, because the previous release does not know that report type. The journal thus remains readable after a rollback to that release.
          */
         static Reported of(
                 ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt) {

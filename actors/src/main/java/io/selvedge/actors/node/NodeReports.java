@@ -42,8 +42,7 @@ final class NodeReports {
     static final int MAX_UNACKED = 128;
 
     /**
-     * The maximum number of Tunnel entities that are notified concurrently that their peer is
-     * missing from the node's peer inventory.
+     * The maximum number of tunnel removals per node that are sent to Tunnel entities concurrently. The limit applies to removals that are inferred because a peer is missing from the node's reported list of peers.
      */
     static final int MAX_CONCURRENT_REMOVALS = 8;
 

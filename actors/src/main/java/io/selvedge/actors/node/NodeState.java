@@ -27,7 +27,9 @@ import org.pcollections.TreePMap;
 public sealed interface NodeState {
     Past past();
 
-    /** Returns a copy of this state with the given lifecycle-independent data. */
+    /**
+     * Returns a copy of this state in which the node's published records, allocation and report tracking are replaced by the given data.
+     */
     NodeState with(Past past);
 
     /**
@@ -58,12 +60,9 @@ public sealed interface NodeState {
     }
 
     /**
-     * The data that a Node entity retains in every lifecycle state: its published records, its
-     * allocation and its report tracking.
-     *
-     * @param claim the last allocation claim that the Fabric entity granted
-     * @param refused the last allocation claim that the Fabric entity rejected; cleared when a
-     *     claim is granted
+     * The data that a Node entity retains whether or not the node is declared: its published records, its allocation and its report tracking.
+     * @param claim the last request for addresses and keys that the Fabric entity granted
+     * @param refused the last such request that the Fabric entity rejected; cleared when a request is granted
      * @param inbox the position up to which the node's reports have been accepted
      * @param untold the tunnel reports that their Tunnel entities have not acknowledged yet
      */
@@ -101,8 +100,7 @@ public sealed interface NodeState {
         }
 
         /**
-         * Returns the data after the node's removal. The claims are cleared, but the permanent
-         * allocation is retained.
+         * Returns a copy for a node that has been removed. The node's requests for addresses and keys are cleared, but the addresses that were allocated to it are retained.
          */
         Past afterRemoval() {
             return new Past(published, null, allocation, null, inbox, untold, peers);

@@ -8,9 +8,7 @@ import org.h2.store.fs.FilePath;
 import org.h2.store.fs.FilePathWrapper;
 
 /**
- * An H2 file system that syncs every write to disk, selected with {@code jdbc:h2:forced:<path>}. H2
- * does not sync by default. If a power failure undid a commit, the authority could publish two
- * different records with the same version.
+ * An H2 file system that syncs every write to disk, selected with {@code jdbc:h2:forced:<path>}. H2 does not sync by default, so a power failure could undo a commit. The authority would then forget a record that it had already published, and could reuse its version number for a different record.
  */
 public final class FsyncFilePath extends FilePathWrapper {
     static final String SCHEME = "forced";

@@ -94,8 +94,8 @@ public final class Journal implements AutoCloseable {
                                 dataSource.user(),
                                 slick + "db.password",
                                 dataSource.password(),
-                                // H2 commits serially, so a single writer batches all waiting
-                                // events into the next commit.
+                                // H2 runs one commit at a time, so use a single writer, which
+                                // batches all waiting events into its next commit.
                                 "jdbc-journal.parallelism",
                                 dataSource.settings() instanceof JournalSettings.H2 ? 1 : 8,
                                 "akka.projection.jdbc.dialect",
@@ -130,9 +130,8 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Returns the directory of the H2 file if H2 has closed it, which happens permanently after a
-     * failed write. Returns null if the file is open, and always for PostgreSQL, which recovers by
-     * itself. Not thread-safe.
+     * Checks whether H2 has closed the journal file, as it does permanently after a failed write. Not thread-safe.
+     * @return the directory of the closed file; null if the file is open, and always null for PostgreSQL, which recovers by itself
      */
     public @Nullable Path closedFile() {
         if (!(dataSource.settings() instanceof JournalSettings.H2 file)) {

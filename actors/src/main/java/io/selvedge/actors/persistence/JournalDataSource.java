@@ -25,9 +25,7 @@ import org.h2.engine.Constants;
 record JournalDataSource(
         JournalSettings settings, Dialect dialect, String url, String user, String password) {
     /**
-     * The PostgreSQL option that aborts idle transactions. If a cloud node freezes or fails during
-     * a transaction, it holds the lock on an event's sequence number, which would block the
-     * entity's next owner.
+     * The PostgreSQL option that aborts a transaction after it has been idle for five seconds. A cloud node that freezes during a transaction retains its lock on an entity's next journal row. Without the timeout, the cloud node that takes over the entity could not write events.
      */
     private static final String IDLE_TRANSACTION_OPTION =
             "-c idle_in_transaction_session_timeout=5s";

@@ -31,8 +31,7 @@ public final class JournalMembers {
     private final JournalModeCheck mode;
 
     /**
-     * The {@code System.nanoTime} before which this node must not form a cluster. Members cannot
-     * write heartbeats during a database outage, so they get a grace period afterwards.
+     * The {@code System.nanoTime} before which this node must not form a new Akka cluster. It is set after a database outage, during which the members of an existing cluster cannot write heartbeats. The delay lets them write new heartbeats, so that this node does not mistake them for failed nodes.
      */
     private volatile long graceUntil = System.nanoTime();
 

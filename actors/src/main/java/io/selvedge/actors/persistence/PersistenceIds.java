@@ -52,7 +52,9 @@ public final class PersistenceIds {
                 "persistence id '" + persistenceId + "' does not belong to a known kind of entity");
     }
 
-    /** Returns the tag of an entity's events, which assigns them to a projection slice. */
+    /**
+     * Returns the Akka Persistence tag for an entity's events, such as {@code Node-3}. The tag determines which of the parallel audit projections reads the events.
+     */
     public static String tag(EntityId entity) {
         return ProjectionSlice.of(of(entity)).tag(kind(entity.kind()));
     }

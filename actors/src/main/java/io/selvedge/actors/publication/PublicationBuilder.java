@@ -21,14 +21,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one batch of signed records for an entity, skipping records that are already published
- * unchanged in the current epoch.
- *
- * <p>New records in the entity's scope share one publication number. They are followed by a roster,
- * which lists the live records of the scope. An earlier record that the roster omits is deleted.
- *
- * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always
- * produce the same bytes.
+ * Builds one batch of signed records for an entity, skipping records that are already published and up to date.
+ * <p>Each entity has its own scope (unit of replication). The batch's records in that scope share one batch number, the publication number. They are followed by a roster, which lists all live records of the scope. Nodes treat an earlier record that the roster omits as deleted.
+ * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always produce the same bytes.
  */
 public final class PublicationBuilder {
     static final String KEY_PREFIX = "key:";
@@ -51,7 +46,9 @@ public final class PublicationBuilder {
         this.scope = scope;
     }
 
-    /** Publishes a record in the entity's own scope and lists it in the roster as live. */
+    /**
+     * Publishes a record in the entity's own replication scope, and adds it to the scope's list of live records (the roster).
+     */
     public void publish(Subject subject, Payload payload) {
         publishUnlisted(subject, payload);
         if (published.record(payload.type(), subject) != null) {
@@ -60,8 +57,7 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record without listing it in the roster. This serves as a tombstone for readers
-     * that do not use rosters.
+     * Publishes a record but omits it from the list of live records (the roster), so that nodes treat it as deleted. This is used to send a final, empty version of a deleted record to nodes that do not read rosters.
      */
     public void publishUnlisted(Subject subject, Payload payload) {
         if (!isPublished(subject, payload)) {
@@ -73,8 +69,7 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the given scope, which may be shared with other entities. Only a record
-     * in the entity's own scope is listed in the roster.
+     * Publishes a record in the given replication scope, which may be shared with other entities. The record is added to the list of live records (the roster) only if the scope is the entity's own.
      */
     public void publish(Scope target, Subject subject, Payload payload) {
         if (target.equals(scope)) {
@@ -85,8 +80,7 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the given scope without listing it in a roster. In a shared scope, the
-     * record remains until a newer version replaces it.
+     * Publishes a record in the given replication scope without adding it to a list of live records (a roster). A scope that several entities share has no such list, so the record remains there until a newer version replaces it.
      */
     public void publishUnlisted(Scope target, Subject subject, Payload payload) {
         var existing = published.record(payload.type(), subject);
@@ -100,8 +94,7 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes the revocation of a key. Revocations are permanent and are not listed in any
-     * roster.
+     * Publishes the revocation of a key, unless it is already published. Revocations are never deleted, so they are not tracked in a list of live records (a roster).
      */
     public void revoke(Revocation revocation) {
         if (!published.isRevoked(revocation.revoked())) {
@@ -111,8 +104,7 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Returns the newly signed records, with the roster last. Returns nothing while a restored
-     * journal is older than the records in the fabric.
+     * Returns the newly signed records, followed by the updated list of live records (the roster). Returns an empty list while publishing is suspended because nodes may have newer records than a restored journal.
      */
     public List<SignedRecord> records() {
         if (published.isStale()) {
@@ -144,7 +136,9 @@ public final class PublicationBuilder {
         }
     }
 
-    /** Returns the slices of the currently published roster. */
+    /**
+     * Returns the currently published list of live records (the roster). A long list is split into several records, called slices.
+     */
     private List<Roster> currentRoster() {
         var slices = new ArrayList<Roster>();
         int count = 1;

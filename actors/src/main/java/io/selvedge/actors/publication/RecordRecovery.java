@@ -14,16 +14,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Recovers an entity's own records that exist in the fabric but are missing from a journal that was
- * restored from a backup. The entity journals these records, notifies the Fabric entity, and
- * publishes nothing until the authority has started a higher epoch.
+ * Recovers records that an entity published but that are missing from a journal that was restored from a backup. The entity journals the copies that nodes still store and notifies the Fabric entity. It then publishes nothing until the authority has increased its epoch (the major part of record versions), so that no version number is reused.
  */
 public final class RecordRecovery {
     private RecordRecovery() {}
 
     /**
-     * Returns the found records that were signed by the authority and are missing from the journal.
-     * Records for the same slot are in ascending version order.
+     * Returns those records collected from nodes that were signed by the authority and are missing from the journal. Several versions of the same record are returned in ascending order.
      */
     public static List<SignedRecord> missingRecords(
             RecordKey authority, PublicationState published, Collection<SignedRecord> found) {
@@ -39,8 +36,7 @@ public final class RecordRecovery {
     }
 
     /**
-     * Returns the command that notifies the Fabric entity of recovered records, or empty once the
-     * entity's epoch is higher than the epoch of those records.
+     * Returns the command that notifies the Fabric entity that an entity's journal had lost records. Returns empty if no records were recovered, or once the entity's epoch (the major part of record versions) exceeds the epoch of the recovered records.
      */
     public static Optional<CommandEnvelope> recoveryCommand(
             String cluster, EntityId entity, PublicationState published) {

@@ -15,12 +15,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Maps each record slot to the one entity that may write it. All entities sign with the same key,
- * so this mapping prevents two entities from publishing different payloads with the same version.
- *
- * <p>A node or Community writes every record in its own scope, including the roster. A service
- * writes the records about that service. A node also writes the revocations of its own keys in the
- * fabric scope. The Fabric entity writes all other records in the fabric scope.
+ * Maps each record slot (the identity of a record across its versions) to the one entity that may publish the record. All entities sign with the same key but count versions independently. Two entities that wrote the same record could therefore publish different payloads with the same version.
+ * <p>A node or Community writes every record in its own scope, including the list of live records. A service writes the records about that service. A node also writes the revocations of its own keys in the fabric scope. The Fabric entity writes all other records in the fabric scope.
  */
 public final class SlotOwners {
     private final String cluster;
@@ -61,7 +57,9 @@ public final class SlotOwners {
         };
     }
 
-    /** Returns the key that a revocation slot revokes, or empty for any other slot. */
+    /**
+     * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and otherwise empty.
+     */
     public static Optional<RecordKey> revoked(Slot slot) {
         String uid = slot.subject().uid();
         return slot.type().equals(RecordType.REVOCATION)

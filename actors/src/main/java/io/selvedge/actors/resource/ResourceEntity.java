@@ -47,18 +47,18 @@ public abstract sealed class ResourceEntity
         this.signer = signer;
     }
 
-    /** Returns the scope in which the record of the named resource is published. */
+    /**
+     * Returns the replication scope, which determines the nodes that store the record of the named Community or Service.
+     */
     abstract Scope recordScope(String name);
 
     /**
-     * Returns the scope that only the entity of the named resource writes to, or wrote to in an
-     * earlier version. The name of this scope is the subject of the record.
+     * Returns the replication scope that belongs only to the named Community or Service. The scope's name is also used as the subject of the resource's record. Services published in this scope only in earlier releases, and now use a shared scope.
      */
     abstract Scope exclusiveScope(String name);
 
     /**
-     * Returns the empty payload that replaces the last payload after a removal, for nodes that do
-     * not read rosters. Returns null if nothing was published.
+     * Returns the empty payload to publish when the resource is removed, or null if nothing was ever published. It signals the removal to nodes that do not detect deletions from the list of live records (the roster).
      */
     abstract @Nullable Payload tombstone(@Nullable Payload last);
 
@@ -109,8 +109,7 @@ public abstract sealed class ResourceEntity
     }
 
     /**
-     * Returns the notification to the Fabric entity that the journal lost records, until the
-     * authority has started a higher epoch.
+     * Returns the command to resend after a journal restore, which notifies the Fabric entity that this entity's journal lost records. The list is empty if nothing was lost or the notification has taken effect.
      */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {

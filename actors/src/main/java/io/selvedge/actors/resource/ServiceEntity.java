@@ -11,11 +11,8 @@ import io.selvedge.replication.record.Signer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the
- * addresses, ports and pods of the Service.
- *
- * <p>Many Services share one service shard, so no entity publishes a roster there. The final record
- * of a removed Service therefore remains in the shard.
+ * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the addresses, ports and pods of the Service.
+ * <p>The records of many Services are replicated together in one service shard. A shard has no list of live records, so its records cannot be deleted. A removed Service is instead represented by an empty record, which remains in the shard.
  */
 public final class ServiceEntity extends ResourceEntity {
     public ServiceEntity(String cluster, String name, Signer signer) {

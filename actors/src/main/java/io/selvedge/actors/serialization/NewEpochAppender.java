@@ -15,14 +15,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes through the rows of a backup and appends an event that starts a new authority epoch.
- * Without the new epoch, commands that were in progress during the backup would be handled again
- * before their original results have been recovered from the fabric.
+ * Passes through the rows of a backup that is being restored, and appends an event that increases the authority's epoch (the major part of its versions). The higher epoch invalidates commands that were in progress when the backup was taken. Otherwise they would run a second time, before the results of their first run have been recovered from the nodes.
  */
 public final class NewEpochAppender implements BackupRowSource {
     /**
-     * The manifest suffixes of the events that start an epoch. Suffixes also match manifests that
-     * use an old name of the event interface.
+     * The class name suffixes that identify the journal events that set the authority's epoch (the major part of its versions). Only suffixes are compared, because older journals use a different name for the enclosing event interface.
      */
     private static final List<String> EPOCH_EVENT_SUFFIXES =
             Stream.of(FabricEvent.Created.class, FabricEvent.EpochBegun.class)

@@ -15,9 +15,7 @@ import io.selvedge.actors.sharding.ShardedKind.Retention;
 import java.time.Duration;
 
 /**
- * Passivates an idle entity, and stops an entity by force if it does not stop in time. Akka 2.8.5
- * would wait indefinitely and buffer the entity's messages in the meantime. During a shard handoff,
- * the whole shard would be blocked for a minute.
+ * Passivates an idle entity, and stops an entity by force if it does not stop in time. Without the forced stop, Akka 2.8.5 would wait for the entity indefinitely and buffer its messages. If the entity's shard were moving to another node, all entities of that shard would be blocked for a minute.
  */
 final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
     private enum Notice {

@@ -38,9 +38,7 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     }
 
     /**
-     * Returns the stage to journal for a report. A restarted node that finds no working path
-     * reports the tunnel as planned, because it does not know the earlier state. If the tunnel had
-     * worked before, it is journaled as lost.
+     * Returns the tunnel stage to journal for a report, which is normally the reported stage. The exception is a restarted node that finds no working path. It reports the tunnel as planned, because it does not know the earlier state. If the tunnel had worked before, this method returns {@code LOST} instead.
      */
     Stage effectiveStage(TunnelReport report) {
         var last = ends.get(report.account().reporter());
@@ -51,9 +49,7 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     }
 
     /**
-     * Replaces a report's logical time with its arrival time if it is earlier than the node's
-     * previous report. This happens if a node loses its disk, and with it the state of its logical
-     * clock.
+     * Corrects the timestamp of a report that is dated earlier than the same node's previous report, by using the report's arrival time instead. A node's timestamps can go backwards if it loses its disk, which stores the state of its logical clock.
      */
     ReportOrigin withCorrectedTime(ReportOrigin origin) {
         var last = ends.get(origin.reporter());

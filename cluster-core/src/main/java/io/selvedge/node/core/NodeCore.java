@@ -182,7 +182,8 @@ public final class NodeCore {
 
     private void updateView(View newView) {
         if (newView.settings() == null) {
-            return; // No settings yet: leave the host's fail-closed state unchanged.
+            return; // The fabric settings have not arrived yet, so leave the host's configuration
+                    // unchanged.
         }
         view = newView;
         report(reporter.onEpoch(newView.epoch()));
@@ -193,8 +194,7 @@ public final class NodeCore {
     }
 
     /**
-     * Requests an update of the service rules, but only once the services have been loaded. Until
-     * then, the rules left by the previous process are better than none.
+     * Requests an update of the Service load-balancing rules, but only once the services have been loaded. An earlier update would delete the working rules that the previous process left in the kernel.
      */
     private void updateServices() {
         var plan = scheduler.applied();

@@ -45,8 +45,7 @@ public sealed interface NodeEffect {
          */
         DRIFT,
         /**
-         * Records a plan that has the same resources as the applied plan and differs only in
-         * details such as their reasons. No drift is suspected, so the host is not inspected.
+         * Adopts a new plan that needs the same host resources as the applied plan and differs only in details, such as the explanation of each resource. The host is not inspected or changed.
          */
         REASONS_ONLY
     }
@@ -82,8 +81,7 @@ public sealed interface NodeEffect {
     record PublishLocalRecord(Payload payload) implements NodeEffect {}
 
     /**
-     * Warns the operator about address overlaps. The map contains each affected prefix of the
-     * host's network and the fabric prefix that it overlaps.
+     * Warns the operator about address overlaps. The map contains each prefix of the host's network that overlaps the fabric, with the fabric prefix that it overlaps.
      */
     record WarnOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
         public WarnOverlaps {
@@ -115,8 +113,7 @@ public sealed interface NodeEffect {
     record RecordForwardingProbe(IpAddress connector, boolean answered) implements NodeEffect {}
 
     /**
-     * Notifies gossip and reporting that the host has its fabric address, so they can bind their
-     * sockets to it.
+     * Notifies the gossip and reporting components that the host has its fabric address, so that they can bind their sockets to it.
      */
     record Bind(IpAddress address) implements NodeEffect {}
 
@@ -127,7 +124,9 @@ public sealed interface NodeEffect {
         }
     }
 
-    /** Gives gossip on a connector the source endpoints from which its peers connect. */
+    /**
+     * Gives a connector's gossip component the source address and port from which each peer connects, so that they can be published.
+     */
     record SetObservedEndpoints(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
         public SetObservedEndpoints {
             peers = new TreeMap<>(peers);
@@ -141,7 +140,9 @@ public sealed interface NodeEffect {
         }
     }
 
-    /** Gives reporting the current view, which determines the nodes that may receive reports. */
+    /**
+     * Gives the reporting component the node's current trusted state, which determines the nodes that may receive reports.
+     */
     record UpdateView(View view) implements NodeEffect {}
 
     /** Adds reports for the authority to the outbox. */

@@ -92,8 +92,7 @@ public sealed interface NodeInput {
     record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
 
     /**
-     * The set of addresses in {@link io.selvedge.plan.CloudPlan#connectorAddresses} that no longer
-     * answer probes has changed.
+     * Reports a change in which connector addresses have stopped answering probes. Applies to nodes that reach the connectors through another CNI plugin (see {@link io.selvedge.plan.CloudPlan#connectorAddresses}).
      */
     record ConnectorUnresponsive(Set<IpAddress> addresses) implements NodeInput {
         public ConnectorUnresponsive {
@@ -109,8 +108,7 @@ public sealed interface NodeInput {
     }
 
     /**
-     * The set of connectors whose main IKE daemon responds, but whose IKE worker for this node does
-     * not, has changed.
+     * Reports a change in which connectors have an unreachable IKE worker. On these connectors the main IKE daemon responds, but the worker daemon assigned to this node does not.
      */
     record WorkersUnreachable(Set<Subject> connectors) implements NodeInput {
         public WorkersUnreachable {
@@ -125,10 +123,14 @@ public sealed interface NodeInput {
     record PathsObserved(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
-    /** This node has fallen back from its direct path to a peer to the relay. */
+    /**
+     * Reports that this node now sends a peer's traffic through the relay instead of the direct tunnel.
+     */
     record FellBackToRelay(Subject peer) implements NodeInput {}
 
-    /** A peer has announced that it fell back from its direct path to this node to the relay. */
+    /**
+     * Reports that a peer now sends its traffic for this node through the relay instead of the direct tunnel.
+     */
     record PeerFellBackToRelay(Subject peer) implements NodeInput {}
 
     /** The authority that runs on this node has published records. */

@@ -75,8 +75,7 @@ final class ReconcileScheduler {
     }
 
     /**
-     * Records that a pass applied the plan completely. Returns true if a different plan was applied
-     * before.
+     * Records that a reconcile pass applied the plan completely. Returns true if the plan differs from the previously applied plan.
      */
     boolean onApplied(Plan plan) {
         boolean changed = !plan.equals(applied);
@@ -88,8 +87,7 @@ final class ReconcileScheduler {
     }
 
     /**
-     * Records that a pass applied the plan only in part, and schedules a retry with backoff.
-     * Returns true if a different plan was applied before.
+     * Records that a reconcile pass applied the plan only in part, and schedules a retry with backoff. Returns true if the plan differs from the previously applied plan.
      */
     boolean onPartlyApplied(Plan plan) {
         boolean changed = !plan.equals(applied);

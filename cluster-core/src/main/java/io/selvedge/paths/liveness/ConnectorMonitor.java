@@ -45,7 +45,7 @@ public final class ConnectorMonitor {
     private static final int MISS_TOLERANCE = 2;
 
     /**
-     * Replies that arrive closer together than this were delayed together and count as one reply.
+     * The minimum gap between two probe replies that are counted separately. Replies that arrive closer together were probably queued during a stall, and are counted as one.
      */
     private static final long MIN_REPLY_GAP_MILLIS = 20;
 
@@ -77,9 +77,7 @@ public final class ConnectorMonitor {
         }
 
         /**
-         * Returns whether this connector loses clearly more probes than a reference connector. The
-         * reference's own losses raise the threshold, because they indicate a lossy uplink, which
-         * may affect other connectors more.
+         * Returns whether this connector loses clearly more probes than a reference connector. Each loss of the reference connector raises the threshold by three, because it suggests that this node's own uplink is losing packets.
          */
         boolean losesMore(int minLosses, ProbeStats reference) {
             return reference.healthySince != NEVER && lost() >= minLosses + 3 * reference.lost();
@@ -114,7 +112,9 @@ public final class ConnectorMonitor {
                 || Long.numberOfTrailingZeros(~stats.losses) >= OUTAGE_THRESHOLD) {
             statsByConnector
                     .values()
-                    .forEach(entry -> entry.losses = 0); // Compare equal periods only.
+                    .forEach(entry -> entry.losses = 0); // Reset all loss histories, so that the
+                                                         // connectors are compared over the same
+                                                         // period.
         }
         stats.addResult(false);
         if (stats.healthySince == NEVER) {

@@ -25,8 +25,7 @@ import java.util.TreeSet;
  */
 public final class ProbeSchedule {
     /**
-     * The time without inbound packets after which a tunnel is suspect. It is longer than the
-     * initiator's probe interval.
+     * The time without inbound packets after which a tunnel is suspected of having failed. It is longer than the interval between the probes that the tunnel's initiator sends.
      */
     static final long IDLE_MILLIS = 3_500;
 
@@ -36,12 +35,13 @@ public final class ProbeSchedule {
      */
     static final int UNANSWERED_THRESHOLD = 3;
 
-    /** The time for which the responder probes a tunnel after the tunnel has become suspect. */
+    /**
+     * The time for which the responding end of a tunnel sends its own probes after it has started to suspect a failure.
+     */
     static final long SUSPECT_PROBING_MILLIS = 300_000;
 
     /**
-     * The minimum time before the initiator treats a tunnel as suspect again, because one-way
-     * traffic can cause false alarms.
+     * The minimum time between two suspected failures of a tunnel on its initiator. It limits the false alarms that one-way traffic causes.
      */
     static final long COOLDOWN_MILLIS = 30_000;
 

@@ -17,25 +17,28 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides with IKE probes which connectors must be reached through a fallback endpoint. To prevent
- * flapping, a connector is probed only after its tunnel has been suspect for a while, and the node
- * switches in either direction only after an unbroken series of replies. Not thread-safe; times are
- * milliseconds of a monotonic clock.
+ * Uses IKE probes to decide which connectors must be reached through a fallback endpoint, such as a TCP port. Probing starts only after a connector's tunnel has appeared to be down for a while. To prevent flapping, the node switches to the fallback or back only after an unbroken series of replies. Not thread-safe; times are milliseconds of a monotonic clock.
  */
 public abstract class FallbackDetector {
     /** The number of consecutive replies that confirm an endpoint: three seconds of probing. */
     public static final int REQUIRED_REPLIES = 6;
 
-    /** The time for which a tunnel is suspect before probing starts. A handshake takes less. */
+    /**
+     * The time for which a tunnel must appear to be down before IKE probes are sent. It is longer than a normal IKE handshake.
+     */
     static final long PROBE_DELAY_MILLIS = 2_000;
 
-    /** A longer gap between two replies starts a new series. */
+    /**
+     * The longest gap between two probe replies that are still counted as consecutive.
+     */
     private static final long MAX_GAP_MILLIS = 2_500;
 
     /** The endpoints to probe until the next step. */
     final SortedSet<IkeEndpoint> targets = new TreeSet<>();
 
-    /** The time at which each connector's tunnel became suspect. */
+    /**
+     * The time since which each connector's tunnel has appeared to be down.
+     */
     final Map<Subject, Long> suspectSince = new HashMap<>();
 
     private final Set<Subject> suspects = new HashSet<>();
@@ -46,7 +49,9 @@ public abstract class FallbackDetector {
     /** Discards the subclass's results of the previous step. */
     abstract void startStep();
 
-    /** Returns whether the connector needs the fallback, and adds to {@link #targets}. */
+    /**
+     * Returns whether the connector must be reached through its fallback endpoint. Also adds the endpoints that should be probed next to {@link #targets}.
+     */
     abstract boolean needsFallback(
             PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now);
 
@@ -91,7 +96,9 @@ public abstract class FallbackDetector {
         }
     }
 
-    /** Marks a connector's tunnel as suspect in this step, and returns for how long it has been. */
+    /**
+     * Records that a connector's tunnel appears to be down in this step, and returns the milliseconds since it first appeared to be down.
+     */
     long markSuspect(PeerPlan peer, long now) {
         suspects.add(peer.peer());
         return now - suspectSince.computeIfAbsent(peer.peer(), _ -> now);

@@ -89,8 +89,7 @@ public final class WorkerFallback extends FallbackDetector {
     }
 
     /**
-     * Returns the suspect connectors whose main IKE daemon responds over UDP, so that TCP fallback
-     * is unnecessary.
+     * Returns the connectors whose tunnel appears to be down but whose main IKE daemon responds over UDP. TCP fallback is unnecessary for these connectors.
      */
     public Set<Subject> reachableOverUdp() {
         return reachableOverUdp;

@@ -15,16 +15,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Maintains the transit CHILD_SAs between connectors. Also deletes the IKE SA of a node that has
- * failed over to another connector, because the stale SA would blackhole traffic that the other
- * connector can deliver. Runs on connectors. Not thread-safe.
+ * Maintains the CHILD_SAs over which connectors relay traffic to each other. Also deletes the IKE SA of a node that has failed over to another connector, because packets sent into that SA would be lost instead of being forwarded to the other connector. Runs on connectors. Not thread-safe.
  */
 public final class ConnectorHandover {
     private final TransitSaManager transits = new TransitSaManager();
 
     /**
-     * The tunnel age by which any records that the node published before the tunnel was established
-     * have arrived.
+     * The time allowed for a node's latest records to arrive after its tunnel is established. Until then, the connector's copy of the node's list of active connectors may be out of date.
      */
     public static final long RECORD_DELAY_MILLIS = 8_000;
 
@@ -37,10 +34,8 @@ public final class ConnectorHandover {
     private Map<Long, SaActivity> activities = Map.of();
 
     /**
-     * The activity of one IKE SA that has a transit CHILD_SA.
-     *
-     * @param confirmed whether the node reported this connector as active after the SA reached
-     *     {@link #RECORD_DELAY_MILLIS}
+     * The inbound packet activity of one IKE SA that relays traffic.
+     * @param confirmed whether the node listed this connector as active when the SA was at least {@link #RECORD_DELAY_MILLIS} old
      */
     private record SaActivity(long since, long packets, long lastPacketAt, boolean confirmed) {
         SaActivity next(long count, boolean active, long now) {
@@ -99,8 +94,7 @@ public final class ConnectorHandover {
     }
 
     /**
-     * Returns whether the node sends traffic through a newer IKE SA. A reconnecting node has no
-     * transit CHILD_SA at first, and its report that it had failed over may arrive late.
+     * Returns whether packets from the node arrive through an IKE SA that is newer than {@code oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for relayed traffic or its failover record has arrived.
      */
     private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
         return PeerSas.with(peer, observed)

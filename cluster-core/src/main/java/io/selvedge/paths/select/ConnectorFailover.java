@@ -25,11 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the active connector for a node that has several connectors. The node has a transit
- * CHILD_SA to each connector, so failing over only requires deleting the faulty connector's IKE SA
- * locally, without an IKE exchange. A recovered connector must pass a probation period, and nodes
- * then return to it at staggered times. Not thread-safe. Times are milliseconds on a monotonic
- * clock.
+ * Selects the active connector for a node that has several connectors. The node maintains a CHILD_SA for relayed traffic to each connector. To fail over, it only deletes the faulty connector's IKE SA locally, which needs no IKE exchange. A recovered connector must pass a probation period, and nodes then return to it at staggered times. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class ConnectorFailover {
     /**
@@ -49,7 +45,9 @@ final class ConnectorFailover {
 
     private static final int STAGGER_SLOTS = 2_048;
 
-    /** The time to wait for a connector's first reply or transit CHILD_SA. */
+    /**
+     * The time to wait for a connector's first probe reply, or for its CHILD_SA for relayed traffic, before the connector is treated as unavailable.
+     */
     static final long STARTUP_GRACE_MILLIS = 3_000;
 
     private final ConnectorMonitor monitor = new ConnectorMonitor();
@@ -173,9 +171,7 @@ final class ConnectorFailover {
     }
 
     /**
-     * Returns whether the connector has been healthy for its probation period plus this node's
-     * stagger delay. The delay is derived from the low bits of the fabric address, which few nodes
-     * share because addresses are allocated sequentially.
+     * Returns whether a recovered connector has been healthy for long enough to be used again. Each node adds its own delay to the probation period, so that the nodes do not all return at once. The delay is derived from the low bits of the node's fabric address.
      */
     private boolean passedProbation(PeerPlan connector, Plan plan, long now) {
         var own = Objects.requireNonNull(plan.ownAddress()).bytes().toArray();

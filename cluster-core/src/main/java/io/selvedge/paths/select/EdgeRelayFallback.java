@@ -20,10 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Falls back to relaying through other edge nodes while no connector is reachable. Relay tunnels
- * share an IKE daemon with direct tunnels, whose traffic selectors are narrower, so an unresponsive
- * direct tunnel must be deleted before its traffic can use the relay. Not thread-safe. Times are
- * milliseconds on a monotonic clock.
+ * Falls back to relaying through other edge nodes while no connector is reachable. The IKE daemon prefers a direct tunnel over a relay tunnel, because the direct tunnel has narrower traffic selectors. An unresponsive direct tunnel is therefore deleted, so that its traffic uses the relay. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class EdgeRelayFallback {
     /**
@@ -33,8 +30,7 @@ final class EdgeRelayFallback {
     static final Duration MIN_TUNNEL_AGE = Duration.ofSeconds(4);
 
     /**
-     * The initial backoff before a deleted direct tunnel is initiated again. If IKE passes but ESP
-     * does not, each new tunnel blackholes the traffic again.
+     * The initial backoff before a direct tunnel that was deleted as unresponsive is initiated again. On a network that passes IKE but drops ESP, each new tunnel takes the traffic from the relay and loses it.
      */
     static final long BACKOFF_MIN_MILLIS = 5_000;
 
@@ -50,8 +46,7 @@ final class EdgeRelayFallback {
     }
 
     /**
-     * Maintains transit CHILD_SAs with the edges that offer to relay and whose direct paths are
-     * healthy.
+     * Maintains CHILD_SAs for relayed traffic with the edges that offer to relay and whose direct paths are healthy.
      */
     void step(
             Plan plan,

@@ -60,8 +60,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PathLogic {
     /**
-     * The number of replies that a direct tunnel may miss before each reply from the relay triggers
-     * a new step.
+     * The number of probe replies that a direct tunnel may miss before the paths are re-evaluated on every reply from the relay, which speeds up failover.
      */
     static final int TOLERATED_MISSES = 2;
 
@@ -236,9 +235,7 @@ public final class PathLogic {
     }
 
     /**
-     * Returns whether an IKE SA from another plan is still connecting alongside a direct path that
-     * is not in use yet. The peer would send through that SA just before it is installed at this
-     * end. Withholding the probe routes keeps the peer on the relay until then.
+     * Returns whether an IKE SA that this node initiated under an earlier plan is still connecting while traffic to the peer uses the relay. The peer would install that SA first and send packets that this node cannot decrypt yet. The caller therefore omits the probe routes, so that the peer's probes fail and the peer stays on the relay.
      */
     private boolean hasPendingOrphanSa(PeerPlan peer, ObservedPaths observed) {
         var planned = peer.connection();
@@ -334,9 +331,7 @@ public final class PathLogic {
     }
 
     /**
-     * Returns whether a probe reply may change a path, so that the next step should run
-     * immediately. This is the case if the reply verifies a direct path that is not in use yet, or
-     * if it comes from the relay while a direct tunnel is missing replies.
+     * Returns whether a probe reply may change the path to a peer, in which case the caller should call {@link #step} immediately. This applies to a reply on a direct path that is not in use yet, and to a reply from the relay while a direct tunnel is missing replies.
      */
     public boolean mayChangePath(Plan plan, IpAddress answering, long now) {
         var direct =
@@ -385,7 +380,8 @@ public final class PathLogic {
                 new PathStateMachine.Inputs(
                         tunnels.isEstablished(),
                         routed,
-                        // The first call starts counting misses, so it needs a path in use.
+                        // isDownWhileRelayResponds starts counting missed replies on its first
+                        // call, so call it only once the direct path is in use.
                         tunnels.isEstablished()
                                 && routed
                                 && isDownWhileRelayResponds(plan, peer, now),
@@ -427,8 +423,8 @@ public final class PathLogic {
         if (connection.transit() == null
                 && tunnels.unplanned().stream().anyMatch(each -> !each.transit().isEmpty())) {
             return connection
-                    .initiator(); // The old, narrower CHILD_SA gets all packets that could verify
-            // the new SA.
+                    .initiator(); // Do not wait for packets on the new SA: the old CHILD_SA has
+                                  // narrower selectors and gets them all.
         }
         return tunnels.isPlannedInUse()
                 && tunnels.planned().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));

@@ -11,10 +11,14 @@ final class PathStateMachine {
     /** The number of probe replies that confirm a direct tunnel. */
     static final int REQUIRED_REPLIES = 2;
 
-    /** The number of probe replies that confirm a direct tunnel during the hold-down time. */
+    /**
+     * The number of probe replies needed to use a direct tunnel again soon after it has failed, during the hold-down time.
+     */
     static final int REQUIRED_REPLIES_IN_HOLD_DOWN = 10;
 
-    /** The hold-down time, which starts when a direct path is found to be unresponsive. */
+    /**
+     * The time after a failure of the direct path during which more probe replies are needed to use the path again.
+     */
     static final long HOLD_DOWN_MILLIS = 60_000;
 
     /** The state of the path to a peer, which determines the direct routes to install. */
@@ -27,9 +31,13 @@ final class PathStateMachine {
         HOLD_DOWN,
         /** The planned tunnel is confirmed. All direct routes are installed. */
         DIRECT,
-        /** The path is neither confirmed nor failed. The installed routes stay; none is added. */
+        /**
+         * Probes have neither confirmed the direct path nor shown it to be down. Direct routes that are already installed remain, and no new routes are added.
+         */
         RETAINED,
-        /** No relay is up, so the routes that a tunnel of another plan covers are added. */
+        /**
+         * The two ends have different plans and no relay is available. Direct routes are installed only for the traffic that the existing tunnel covers.
+         */
         PARTIAL;
 
         /** Returns whether traffic may use the direct tunnel in this state. */

@@ -74,8 +74,7 @@ final class RelaySelector {
     }
 
     /**
-     * Updates whether the node is cut off from all connectors. A deleted tunnel is no longer
-     * reported as unresponsive, so only an inbound packet shows that a connector has recovered.
+     * Updates whether the node is cut off from all connectors. The state is cleared only when a packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a deleted tunnel is absent from that set too.
      */
     private void updateIsolated(ObservedPaths observed, Set<IpAddress> unresponsive) {
         var before = packetsReceived;

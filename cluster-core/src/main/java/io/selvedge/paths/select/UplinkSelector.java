@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UplinkSelector {
     /**
-     * The number of IKE probes per endpoint and round while the active uplink is suspect. A
-     * preferred uplink that is awaiting failback gets {@link #TRIAL_PROBES} instead.
+     * The number of IKE probes sent to each endpoint per one-second round while the active uplink appears to be failing. A preferred uplink that is being tested for recovery gets only {@link #TRIAL_PROBES}.
      */
     static final int BURST_PROBES = 6;
 

@@ -182,7 +182,8 @@ public final class EndpointLocality {
             return new Route(Reach.LOCAL, address, PeerLink.STABLE);
         }
         var gateway = gateway(node, address);
-        // A remote node's address could belong to any host on the local LAN.
+        // Never contact a remote node's address outside a tunnel: an unrelated host on the local
+        // LAN could have the same address.
         return gateway == null
                 ? new Route(node == null ? Reach.UNDERLAY : Reach.NONE, address, PeerLink.STABLE)
                 : new Route(Reach.TUNNEL, gateway, link(node));
@@ -212,8 +213,7 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns whether the address is in a cluster, service or fabric CIDR. No host has such an
-     * address, and an endpoint there could direct pods to the fabric's own ports.
+     * Returns whether the address is in a cluster, service or fabric CIDR. Such an address cannot be a host-network endpoint. Accepting it as one would let a Service send pod traffic to Selvedge's control ports.
      */
     private boolean isOverlayAddress(IpAddress address) {
         var settings = view.settings();
@@ -256,8 +256,7 @@ public final class EndpointLocality {
     }
 
     /**
-     * Returns the nodes whose reachability, link or topology differs from the previous snapshot, or
-     * null if any node may be affected.
+     * Returns the nodes whose reachability, link state or topology differs from the previous snapshot. Returns null if the change cannot be narrowed down to specific nodes.
      */
     @Nullable Set<Subject> changedNodesSince(EndpointLocality before, Set<Subject> rewritten) {
         if (!selectionInputs().equals(before.selectionInputs())

@@ -21,8 +21,7 @@ import java.util.function.Predicate;
  */
 public final class EndpointSelector {
     /**
-     * The latency threshold for excluding an endpoint as too far away, in doublings of the
-     * round-trip time of the nearest endpoint.
+     * The number of latency classes by which an endpoint must be slower than the nearest endpoint to be excluded. Each class doubles the round-trip time, so 2 means about four times as slow.
      */
     static final int FAR = 2;
 

@@ -35,8 +35,7 @@ public final class FlapDamping {
     private final Map<Subject, PeerState> peerStates = new HashMap<>();
 
     /**
-     * The probe result for a peer: its health, and its distance as defined in {@link
-     * io.selvedge.model.PeerLatencies}.
+     * The probe result for a peer: its health, and its latency class ({@code distance}) as defined in {@link io.selvedge.model.PeerLatencies}.
      */
     public record ProbeResult(Health health, int distance) {}
 

@@ -25,9 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the Service frontends of one node and their incremental changes. It does not store the
- * frontends: each Service that a change affects is planned twice, with the old and the new inputs.
- * Not thread-safe.
+ * Computes the Service frontends (address and port, with their backends) of one node, and their incremental changes. To save memory the frontends are not stored. Instead, each Service that may have changed is planned with both the old and the new inputs, and the results are compared. Not thread-safe.
  */
 public final class FrontendTable {
     /**

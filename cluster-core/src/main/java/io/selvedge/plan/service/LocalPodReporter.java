@@ -25,12 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the record in which a node reports its own pods, so that Services keep working when the
- * Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. Without
- * readiness information from the kubelet, a pod is reported as ready only if the API has evidently
- * missed it. That report remains until a newer version of the Service agrees, so the endpoint is
- * never missing in between.
- *
+ * Computes the record in which a node reports its own pods, so that Services keep working when the Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. If the kubelet provides no readiness information, a running pod is reported as ready only if the API should have listed it by now but has not. The pod remains reported until the API lists it, so the endpoint does not disappear in between.
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class LocalPodReporter {
@@ -150,8 +145,7 @@ public final class LocalPodReporter {
     }
 
     /**
-     * Returns the entries that fit into one record. Entries that do not correct the API are dropped
-     * first, then entries that the API already confirms.
+     * Returns the pod entries that fit into one record. If there are too many, entries that only report a pod as running are dropped first, followed by entries for pods that the Kubernetes API already lists as ready.
      */
     private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> confirmed) {
         var fitting = new TreeSet<Entry>();

@@ -64,7 +64,8 @@ public record ServiceBaseConfig(
         if (IkeWorker.areEnabled(plan)) {
             IkeWorker.ALL.forEach(worker -> ports.add(worker.port()));
         }
-        // Both keys sort after the pair keys, so this skips the many pairs on a connector.
+        // Keys starting with "services" and "skeleton" sort after those starting with "pair", so
+        // this skips the many pair rules on a connector.
         for (var planned : plan.filter().tailMap("s").values()) {
             switch (planned.resource()) {
                 case FilterResource.Services(var range) -> ranges.add(range);

@@ -24,21 +24,17 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares records with a neighbour to find those that either node lacks. The exchange narrows down
- * from summaries to buckets (for large sets), scope digests and slot listings, and finally
- * transfers records.
- *
- * <p>Each reply depends only on the received message and the current records. Any message may
- * therefore be lost; the next tick restarts the exchange.
+ * Compares records with a gossip neighbour to find those that either node lacks. The exchange starts with one digest of all shared records. If the digests differ, it narrows the difference down to groups of scopes, single scopes and single records, and then transfers those records.
+ * <p>Each reply depends only on the received message and the current records. Any message may therefore be lost; the next tick restarts the exchange.
  */
 final class AntiEntropy {
-    /** A scope with more records than this is compared by buckets before its slots are listed. */
+    /**
+     * The maximum number of records in a scope that is compared by listing every record. A larger scope is first compared by bucket digests, and only the differing buckets are listed.
+     */
     private static final int MAX_LISTING_RECORDS = 64;
 
     /**
-     * The maximum number of newly announced scopes whose records are pushed without comparing. A
-     * larger number suggests that the neighbour announced them in pieces and already has most of
-     * the records.
+     * The maximum number of scopes that a neighbour may add at once and still get their records pushed without a comparison. A neighbour that adds more is probably announcing its existing scopes in several datagrams, and already has most of the records.
      */
     private static final int MAX_OFFERED_SCOPES = 16;
 
@@ -80,8 +76,7 @@ final class AntiEntropy {
     }
 
     /**
-     * Starts an exchange by sending a summary. The work is not charged to the neighbour, because
-     * this node initiates it.
+     * Starts a record comparison by sending a summary to the neighbour. The CPU cost is not charged to the neighbour's request budget, because the neighbour did not request the comparison.
      */
     void initiate(Neighbour to, GossipEffects effects) {
         sendSummary(to, digest(to, _ -> {}), effects);
@@ -211,8 +206,7 @@ final class AntiEntropy {
     }
 
     /**
-     * Compares at least one item, and more while the neighbour's budget allows. Starts at a random
-     * position, because some items may differ permanently.
+     * Compares at least one item, and more while the neighbour's request budget lasts. Starts at a random position, so that items that always differ cannot use up the budget in every exchange.
      */
     private static <T> void compareSome(
             List<T> all,
@@ -374,8 +368,7 @@ final class AntiEntropy {
     }
 
     /**
-     * Sends bucket digests starting with a random datagram, so that a small budget does not always
-     * cover the same buckets.
+     * Sends bucket digests in several datagrams, starting with a random datagram. If the send budget runs out early, successive exchanges therefore still cover different buckets.
      */
     private void sendBuckets(
             Neighbour to, @Nullable Scope scope, int bits, long[] digests, GossipEffects effects) {

@@ -13,18 +13,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the neighbours to which a new record is pushed immediately. Every recipient forwards the
- * record by the same rule, so a few targets per node reach all replicas. Anti-entropy covers the
- * rest.
- *
- * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. A
- * backbone peer or a node in the same site may share only this scope with the other subscribers, in
- * which case no other node would forward the record.
+ * Selects the gossip neighbours to which a new record is pushed immediately. Every recipient forwards the record by the same rule, so a few targets per node reach almost all replicas. Periodic comparisons deliver the record to the rest.
+ * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. Some subscribers, such as nodes outside the writer's Communities, have no other neighbour that would forward the record to them.
  */
 record FanOut(int targets, int perSite, boolean replicatesAll, String site) {
     /**
-     * The maximum number of subscribers that all receive a direct push. It covers a Community of
-     * 100 nodes, including their sites and backbone peers.
+     * The maximum number of subscribers to which a record's writer or a cloud node pushes the record directly. With more subscribers, only a sample is chosen. The value is enough for a Community of 100 nodes and the other nodes that replicate their records.
      */
     static final int MAX_BROADCAST = 256;
 

@@ -41,8 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Gossip {
     /**
-     * Limits the neighbours polled per tick by a node that replicates all scopes. The next constant
-     * applies to all other nodes.
+     * The number of neighbours polled per tick by a node that replicates all scopes. Other nodes use {@link #POLLS_PER_TICK}.
      */
     private static final int POLLS_PER_TICK_CLOUD = 8;
 
@@ -71,8 +70,7 @@ public final class Gossip {
     public record Received(Subject from, GossipMessage message) implements Input {}
 
     /**
-     * Delivers records from a LAN announcement. The records are signed, but the sender is not
-     * authenticated, so only their content is used.
+     * Delivers records from a LAN announcement. The records are signed, but the announcement's sender is not authenticated and is therefore not treated as a gossip neighbour.
      */
     public record LanRecordsReceived(Subject about, List<Bytes> records) implements Input {}
 
@@ -92,7 +90,9 @@ public final class Gossip {
             String site, RateClass rateClass, SortedMap<Subject, NeighbourInfo> live)
             implements Input {}
 
-    /** The site and rate class of a neighbour. */
+    /**
+     * The site of a gossip neighbour, and the node class that determines its rate limits.
+     */
     public record NeighbourInfo(String site, RateClass rateClass) {
         public boolean isConnectorOrAuthority() {
             return rateClass.isConnectorOrAuthority();
@@ -161,9 +161,7 @@ public final class Gossip {
     public record Rejected(Subject from, RejectionReason reason, String detail) implements Effect {}
 
     /**
-     * Signals that a record signed with this node's key has a newer or conflicting version. It
-     * comes from an earlier incarnation whose disk was lost, or from another node with the same
-     * key. The node's next version must be higher.
+     * Signals that another node has a record signed with this node's key, with a version that is newer than or conflicts with this node's own. Either this node lost its disk, or a second node uses the same key. This node's next version must be higher.
      */
     public record OwnVersionConflict(RecordKey writer, Version version) implements Effect {}
 

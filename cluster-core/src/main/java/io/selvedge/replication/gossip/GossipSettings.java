@@ -55,7 +55,9 @@ public record GossipSettings(
         }
     }
 
-    /** Returns the bytes that a node accepts per sender: 25% above an honest sender's budget. */
+    /**
+     * Returns the rate limit for gossip bytes received from one sender. It is 25% above the rate at which a well-behaved node sends.
+     */
     public Rate receiveRate() {
         return Rate.perSecond(1_250L * budgetBytes / tick.toMillis(), 4L * budgetBytes);
     }

@@ -104,8 +104,7 @@ public final class MessageSplitter {
     }
 
     /**
-     * Builds the messages that list a range of slots in a scope. Together they cover the whole
-     * range.
+     * Builds the messages that list a scope's records within a range of record identifiers (slot hashes). Together the messages cover the whole range.
      */
     static List<GossipMessage> listing(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<SlotRecords> entries) {

@@ -22,7 +22,9 @@ final class Neighbour {
 
     private static final int BACK_OFF_TICKS_MAX = 32;
 
-    /** Multiplies the cost of requests from edges, which have fewer scopes to compare. */
+    /**
+     * The factor by which a request from an edge is charged more CPU budget than one from a cloud node. Edges need less budget, because they have fewer scopes to compare.
+     */
     private static final int EDGE_COST_FACTOR = 5;
 
     private final Subject id;
@@ -238,7 +240,9 @@ final class Neighbour {
         return responseBudget == null || responseBudget.isAvailable(now);
     }
 
-    /** Charges a requested datagram or slot to the neighbour's response budget. */
+    /**
+     * Charges one datagram or record that the neighbour requested to the byte budget for responses to that neighbour.
+     */
     void chargeResponse(int recordBytes) {
         if (responseBudget != null) {
             responseBudget.charge(recordBytes);
@@ -288,8 +292,7 @@ final class Neighbour {
     }
 
     /**
-     * Charges a garbage record to the neighbour, but only if it has a response budget. There is no
-     * limit between edges, because the neighbour may be the only source of updates.
+     * Counts an already deleted record against the neighbour's limit for such records. The limit applies only if the neighbour has a response budget, which is never the case between two edges. An edge must not block another edge, which may be its only source of updates.
      */
     void chargeGarbage() {
         if (responseBudget != null) {

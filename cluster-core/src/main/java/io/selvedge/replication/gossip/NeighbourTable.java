@@ -38,9 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NeighbourTable {
     /**
-     * The maximum number of unconfirmed neighbours polled per tick. It is high because, after a
-     * network partition, any of the reconnected neighbours may have records that are missing on
-     * this side.
+     * The maximum number of neighbours polled per tick among those not yet known to be in sync. It is high because, after a network partition, any reconnected neighbour may have records that this node lacks.
      */
     private static final int MAX_UNCONFIRMED_POLLS = 32;
 
@@ -101,9 +99,7 @@ final class NeighbourTable {
     }
 
     /**
-     * Returns whether forwarding a record from one cloud node to another should be skipped. Cloud
-     * nodes replicate to each other directly, and a cloud agent's rate limit is too low to repeat
-     * everything. A connector forwards such records while it has ample budget.
+     * Returns whether this node should skip forwarding a record from one cloud node to another, because cloud nodes also replicate to each other directly. A cloud agent always skips such records, to save its low send rate. A connector skips them only when its send budget is running low.
      */
     boolean isEcho(@Nullable Neighbour from, Neighbour to, Instant now) {
         return from != null
@@ -175,7 +171,8 @@ final class NeighbourTable {
         boolean idle = effects.tick - lastChangeTick >= IDLE_AFTER_TICKS && selected.isEmpty();
         int randomCount = Math.max(1, max / 2);
         if (idle && replicated.all()) {
-            // With many edges, each one is already polled rarely enough.
+            // Cap the count instead of skipping rounds: with many edges, each edge is polled rarely
+            // anyway.
             selectRandom(
                     Math.min(randomCount, Math.ceilDiv(all.size(), IDLE_POLL_FACTOR)),
                     selected,
@@ -262,8 +259,7 @@ final class NeighbourTable {
     }
 
     /**
-     * Queues a slot for a neighbour that is authorized to receive its scope. Returns false if the
-     * queue is full.
+     * Queues a record for a neighbour that is authorized to receive the record's scope. Returns false if the queue is full.
      */
     boolean offer(Neighbour to, ScopeIndex index, SlotRecords entry) {
         var urgency = PushQueue.urgency(new RecordType(entry.highest().type()));
@@ -278,8 +274,7 @@ final class NeighbourTable {
     }
 
     /**
-     * Queues a slot that the neighbour requested and charges its response budget. Returns false if
-     * the queue is full or the budget is exhausted.
+     * Queues a record that the neighbour requested, and charges it to the byte budget for responses to that neighbour. Returns false if the queue is full or the budget is exhausted.
      */
     boolean offerRequested(
             Neighbour to, ScopeIndex index, SlotRecords entry, GossipEffects effects) {
@@ -295,8 +290,7 @@ final class NeighbourTable {
     }
 
     /**
-     * Sizes a neighbour's response budget by the records that it may replicate. The budget applies
-     * only if this node replicates all scopes and the neighbour is rate-limited.
+     * Adjusts the byte budget for responses to a neighbour to the size of the records that the neighbour may replicate. The budget applies only if this node replicates all scopes and the neighbour does not run the authority.
      */
     void resizeResponseBudget(Neighbour neighbour, GossipEffects effects) {
         if (!replicated.all() || !neighbour.info().rateClass().isRateLimited()) {

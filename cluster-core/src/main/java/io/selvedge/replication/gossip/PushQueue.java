@@ -11,8 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded priority queue of the slots to push to one neighbour. It stores slot hashes rather than
- * records, so that the latest version is always sent.
+ * A bounded priority queue of the records to push to one gossip neighbour. It stores each record's version-independent identifier (slot hash), so the version that is current at sending time is sent.
  */
 final class PushQueue {
     /** The priority of revocations, which are sent first. */
@@ -28,12 +27,13 @@ final class PushQueue {
         this.max = max;
     }
 
-    /** A queued slot, identified by its scope and hash. */
+    /**
+     * A queued record, identified by its scope and its version-independent identifier (slot hash).
+     */
     record QueuedSlot(Scope scope, Bytes slotHash) {}
 
     /**
-     * Queues a slot unless it is already queued. Returns false if the queue is full, in which case
-     * anti-entropy delivers the record later.
+     * Queues a record unless it is already queued. Returns false if the queue is full, in which case a later comparison with the neighbour delivers the record.
      */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
         var queue = waiting.get(urgency);
@@ -56,8 +56,7 @@ final class PushQueue {
     }
 
     /**
-     * Removes and returns the most urgent slot, or returns null if no slot is at least as urgent as
-     * {@code leastUrgent}.
+     * Removes and returns the most urgent queued record, or returns null if no record is at least as urgent as {@code leastUrgent}.
      */
     @Nullable QueuedSlot poll(int leastUrgent) {
         while (!waiting.isEmpty() && waiting.firstKey() <= leastUrgent) {

@@ -12,8 +12,7 @@ public enum RateClass {
     /** A connector that does not host the authority. It publishes records about its edges. */
     CONNECTOR,
     /**
-     * A node that has the authority's key. It determines the workload and is exempt from the send
-     * limits for cloud nodes.
+     * A node that has the authority's key. It publishes the records for the whole fabric, and is exempt from the limits on gossip sent to cloud nodes.
      */
     AUTHORITY;
 

@@ -39,7 +39,7 @@ final class RejectedRecords {
     }
 
     /**
-     * Returns whether this or a higher version of the slot was rejected from the given neighbour.
+     * Returns whether this version of the record, or a higher version, was already received from the given neighbour and rejected.
      */
     boolean contains(Subject from, Bytes slotHash, Version version) {
         var known = rejected.get(new Key(from, slotHash));

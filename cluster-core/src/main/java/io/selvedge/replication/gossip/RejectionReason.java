@@ -19,8 +19,7 @@ public enum RejectionReason {
     /** The sender's grant does not authorize it to read the requested scope. */
     NOT_GRANTED,
     /**
-     * The record's writer or subject has been permanently removed. Also used to defer the
-     * revocation of an authority until its successor's records have arrived.
+     * The record is obsolete, because its writer was revoked or its subject was removed. This reason is also used when the revocation of an authority is postponed until the new authority's records have arrived.
      */
     DELETED,
     /** The writer's storage quota or the node's total storage limit is exhausted. */

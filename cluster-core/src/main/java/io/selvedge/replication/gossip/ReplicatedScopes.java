@@ -70,9 +70,7 @@ public final class ReplicatedScopes {
     }
 
     /**
-     * Returns whether the scope is in its initial sync, during which received records are not
-     * forwarded because the neighbours already have them. Always false on a node that replicates
-     * all scopes, because other nodes rely on it.
+     * Returns whether this node is still fetching the existing records of a newly subscribed scope. Such records are not forwarded, because the neighbours already have them. Always false on a node that replicates all scopes, because other nodes rely on its forwarding.
      */
     boolean isCatchingUp(long scopeHash, long tick) {
         var until = catchingUp.get(scopeHash);

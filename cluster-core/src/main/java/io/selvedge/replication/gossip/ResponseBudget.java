@@ -12,8 +12,7 @@ import java.time.Instant;
  */
 final class ResponseBudget {
     /**
-     * The base refill rate: 12 datagrams per second. In addition, the size of the neighbour's
-     * records is refilled every ten minutes.
+     * The base refill rate of the budget in bytes per second, equal to 12 datagrams per second. In addition, the budget regains the total size of the neighbour's records every ten minutes.
      */
     private static final long BASE_REFILL_RATE = FloodLimits.RESPONSE_BYTES.tokens();
 
@@ -27,8 +26,7 @@ final class ResponseBudget {
     private long refilledAt;
 
     /**
-     * Charges one datagram, or one slot that may need its own datagram, with the given size of
-     * records.
+     * Charges one response to the budget: the minimum cost of a datagram plus the bytes of the records in it.
      */
     void charge(int recordBytes) {
         spent += SignedDatagram.COST_MIN + recordBytes;

@@ -11,8 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of comparing a local slot with a neighbour's listing: whether each side lacks a record
- * that the other side has.
+ * The result of comparing the local version of one record with the version that a neighbour listed: whether the neighbour needs this node's copy, and whether this node needs the neighbour's copy.
  */
 record SlotDifference(boolean missingRemotely, boolean missingLocally) {
     static SlotDifference between(SlotRecords local, @Nullable List<ListedRecord> remote) {

@@ -78,8 +78,7 @@ final class WriterQuotas {
     }
 
     /**
-     * Charges an accepted record to its writer's rate limit. A replacement costs two tokens,
-     * because the storage quota does not limit replacements.
+     * Charges an accepted record to its writer's rate limit. A new version of an existing record costs two tokens instead of one. Such updates use no extra storage, so only the rate limit restricts them.
      */
     void charge(RecordKey writer, boolean replaces, Instant now) {
         rate(writer, quotaOf.apply(writer), now).take(replaces ? 2 : 1);

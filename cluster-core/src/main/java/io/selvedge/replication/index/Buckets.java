@@ -33,7 +33,9 @@ public final class Buckets {
                     && (upTo == null || Long.compareUnsigned(hash, upTo) <= 0);
         }
 
-        /** Returns the exclusive lower bound as a 16-byte slot hash, or null if unbounded. */
+        /**
+         * Returns the exclusive lower bound, extended to the 16 bytes of a record identifier (slot hash), or null if unbounded.
+         */
         public @Nullable Bytes slotAfter() {
             return bound(after);
         }

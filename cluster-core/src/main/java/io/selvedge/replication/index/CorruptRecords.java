@@ -13,8 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the slots whose records were corrupt on disk, with their last known versions. Until such a
- * slot is repaired, older versions are rejected, so that corruption cannot roll a record back.
+ * Tracks the records that were corrupt on disk, with their last known versions. Until such a record has been fetched again, older versions of it are rejected, so that corruption cannot roll a record back.
  */
 final class CorruptRecords {
     private final Map<Scope, TreeMap<Bytes, Version>> versions = new HashMap<>();
@@ -23,12 +22,16 @@ final class CorruptRecords {
         versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
     }
 
-    /** Returns a read-only view of the versions lost in a scope, by slot hash. */
+    /**
+     * Returns a read-only view of the last known versions of a scope's corrupt records, by record identifier (slot hash).
+     */
     Map<Bytes, Version> of(Scope scope) {
         return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
     }
 
-    /** Returns whether the record is older than the version that was lost from its slot. */
+    /**
+     * Returns whether a newer version of this record was stored before and was lost to corruption.
+     */
     boolean supersedes(SignedRecord record) {
         var lost = of(record.scope()).get(record.slotHash());
         return lost != null && record.version().compareTo(lost) < 0;

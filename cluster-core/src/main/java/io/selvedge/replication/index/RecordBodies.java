@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RecordBodies {
     /**
-     * Returns the record with the given {@link SignedRecord#hash}, or null if it is not in storage.
-     * The record is then treated as absent wherever its body is needed.
+     * Returns the record with the given {@link SignedRecord#hash}, or null if it cannot be read from storage. Callers treat an unreadable record as lost and fetch it again from a neighbour.
      */
     @Nullable SignedRecord read(Bytes hash);
 }

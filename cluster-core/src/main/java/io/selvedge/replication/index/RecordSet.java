@@ -28,22 +28,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative
- * and idempotent, so the same records always produce the same set.
- *
- * <p>Each slot stores its highest version. If a writer signs different records with the same
- * version (<em>equivocation</em>), the slot stores the two with the highest hashes as evidence,
- * which replicates like any other record. The slot is then not trusted until a higher version
- * arrives.
- *
- * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify
- * signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
+ * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative and idempotent, so the same records always produce the same set.
+ * <p>All versions of a record share one {@link Slot}, in which only the highest version is stored. If a writer signs different records with the same version (<em>equivocation</em>), the two with the highest hashes are stored and replicated as evidence. Neither is trusted, and the next higher version replaces both.
+ * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
  */
 public final class RecordSet {
     /** The digest of a scope that has no records. */
     public static final Bytes EMPTY_DIGEST = Sha256.truncated(Digests.sha256());
 
-    /** Orders the records of one scope by slot. */
+    /**
+     * Orders the records of one scope by type, subject, writer and hash.
+     */
     private static final Comparator<SignedRecord> BY_SLOT =
             Comparator.comparing((SignedRecord record) -> record.header().type())
                     .thenComparing(record -> record.header().subject())
@@ -71,7 +66,9 @@ public final class RecordSet {
          * same version.
          */
         EQUIVOCATION,
-        /** The record was ignored, because the records in its slot take precedence. */
+        /**
+         * The record was not stored, because the set already has a newer version of it, or two conflicting records of the same version with higher hashes.
+         */
         SUPERSEDED
     }
 
@@ -151,12 +148,16 @@ public final class RecordSet {
         return new RecordSet(this);
     }
 
-    /** Returns all records in slot order, including both records of an equivocation. */
+    /**
+     * Returns all records, sorted by scope, type, subject and writer. If a writer signed conflicting records with the same version, both are included.
+     */
     public List<SignedRecord> records() {
         return scopes().stream().flatMap(scope -> records(scope).stream()).toList();
     }
 
-    /** Returns the records of one scope in slot order. */
+    /**
+     * Returns the records of one scope, sorted by type, subject and writer.
+     */
     public List<SignedRecord> records(Scope scope) {
         return read(scope, _ -> true).toList();
     }
@@ -170,7 +171,7 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the records in a slot: none, one, or two if the writer signed conflicting records.
+     * Returns the stored records with the given scope, type, subject and writer: none, one, or two if the writer signed conflicting records with the same version.
      */
     public List<SignedRecord> records(Slot slot) {
         return records(slot.scope(), Sha256.of(slot));
@@ -212,8 +213,7 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the decoded records in slot order. Omits unknown types, and equivocations other than
-     * revocations.
+     * Returns the decoded records, sorted by scope, type, subject and writer. Omits records of unknown types. Also omits conflicting records with the same version, unless they are revocations.
      */
     public List<DecodedRecord> decoded() {
         return scopes().stream().flatMap(scope -> decoded(scope).stream()).toList();
@@ -231,14 +231,15 @@ public final class RecordSet {
     }
 
     /**
-     * Returns whether a slot contains revocations. Conflicting revocations with the same version
-     * both take effect.
+     * Returns whether the index entry describes a revocation. Unlike other records, two conflicting revocations with the same version both take effect.
      */
     private static boolean isRevocation(SlotRecords entry) {
         return entry.highest().type() == RecordType.REVOCATION.number();
     }
 
-    /** Returns the slots in which a writer signed conflicting records with the same version. */
+    /**
+     * Returns the keys of the records for which a writer signed two different contents with the same version.
+     */
     public SortedSet<Slot> equivocations() {
         var slots = new TreeSet<Slot>();
         for (var index : indexes.all()) {
@@ -277,8 +278,7 @@ public final class RecordSet {
     }
 
     /**
-     * Removes exactly this record, never another version in its slot. Returns true if it was
-     * stored.
+     * Removes exactly this version of the record, never another version. Returns true if it was stored.
      */
     public boolean remove(SignedRecord record) {
         var entry = entry(record.scope(), record.slotHash());
@@ -291,10 +291,8 @@ public final class RecordSet {
     }
 
     /**
-     * Removes the slots whose bodies were found unreadable since the last call, so that
-     * anti-entropy fetches them again. Their versions remain available from {@link #losses}.
-     *
-     * @return the scopes of the removed slots
+     * Removes the records that were found unreadable since the last call, so that gossip fetches them again. Their versions remain available from {@link #losses}.
+     * @return the scopes of the removed records
      */
     public Set<Scope> dropUnreadable() {
         if (unreadable.isEmpty()) {
@@ -360,8 +358,7 @@ public final class RecordSet {
     }
 
     /**
-     * Returns the slots of a scope with hashes greater than {@code after} and at most {@code upTo}.
-     * A null bound is unbounded.
+     * Returns the index entries of a scope whose record identifiers (slot hashes) are greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
      */
     public List<SlotRecords> entries(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var index = indexes.get(scope);

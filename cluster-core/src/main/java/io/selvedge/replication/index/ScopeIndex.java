@@ -46,8 +46,7 @@ public final class ScopeIndex {
     }
 
     /**
-     * Returns the slots with hashes greater than {@code after} and at most {@code upTo}. A null
-     * bound is unbounded.
+     * Returns the index entries whose record identifiers (slot hashes) are greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
      */
     public List<SlotRecords> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
         var entries = new ArrayList<SlotRecords>();
@@ -91,8 +90,7 @@ public final class ScopeIndex {
     }
 
     /**
-     * Returns the digest of the slot hash, version and record hash of every record, in slot hash
-     * order.
+     * Returns a digest over the identifier, version and content hash of every record in the scope.
      */
     public Bytes digest() {
         if (digest == null) {
@@ -104,8 +102,7 @@ public final class ScopeIndex {
     }
 
     /**
-     * Returns the bucket digests for a range, with slots grouped by the leading bits of their
-     * hashes. Buckets outside the range are 0.
+     * Groups the records into buckets by the leading {@code bits} of their identifiers, and returns the digest of each bucket. The digest is 0 for buckets outside the range.
      */
     public long[] buckets(int bits, Buckets.Range range) {
         var after = range.slotAfter();

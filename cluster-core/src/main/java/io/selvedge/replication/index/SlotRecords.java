@@ -10,9 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index entries of one slot: one record, or two conflicting records with the same version,
- * higher hash first. Retaining the two highest hashes makes the result independent of the order of
- * arrival.
+ * The index entries stored under one record key (slot). There is normally one entry, or two if the writer signed conflicting records with the same version, higher hash first. Retaining the two highest hashes makes the result independent of the order of arrival.
  */
 public record SlotRecords(List<IndexEntry> entries) {
     public SlotRecords {
@@ -44,7 +42,9 @@ public record SlotRecords(List<IndexEntry> entries) {
         return entries.stream().mapToInt(IndexEntry::size).sum();
     }
 
-    /** Returns the result that merging a record into this slot would have. */
+    /**
+     * Returns the result that merging another version of this record would have, without changing anything.
+     */
     MergeResult previewMerge(IndexEntry entry) {
         int newer = entry.compareVersion(highest());
         if (newer != 0) {

@@ -31,8 +31,7 @@ final class DatagramGate {
     private static final int VERIFIED_CACHE_SIZE = 1_024;
 
     /**
-     * The size limit for caching a verified datagram. Larger datagrams contain updates and are not
-     * repeated.
+     * The size limit for caching a verified datagram, in bytes. Larger datagrams contain record updates and are rarely received twice, so caching them would not help.
      */
     private static final int MAX_CACHED_BYTES = 512;
 
@@ -110,8 +109,7 @@ final class DatagramGate {
     }
 
     /**
-     * Penalizes the sender of an admitted message that exceeded a rate limit, if the sender is at
-     * fault. A cloud node then accepts fewer datagrams from that sender.
+     * Reduces the datagram allowance of a node whose authenticated message exceeded a rate limit. There is no penalty if the node only forwarded the records of other writers.
      */
     void penalize(
             View view, Subject node, GossipMessage message, Predicate<SignedRecord> wasRejected) {
@@ -125,9 +123,7 @@ final class DatagramGate {
     }
 
     /**
-     * Returns whether a cloud node pushed records of its own that were not accepted. This is the
-     * only reason to penalize a cloud node, because it legitimately compares many records and
-     * forwards records whose writers are not yet known here.
+     * Returns whether a cloud node pushed records that it wrote itself and that were rejected. A cloud node is penalized only in this case. Its other traffic can exceed limits legitimately, because it compares many records and forwards records from writers that this node does not know yet.
      */
     private static boolean writesTooFast(
             View view, Subject sender, List<Bytes> pushed, Predicate<SignedRecord> wasRejected) {

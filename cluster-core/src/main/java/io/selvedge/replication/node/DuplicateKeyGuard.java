@@ -7,13 +7,8 @@ import io.selvedge.model.Version;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects another node that uses this node's record key.
- *
- * <p>A record that has this node's key but was not written by this process may come from an earlier
- * incarnation, so the node republishes its records with higher versions. If the conflict recurs
- * after {@value #MAX_ATTEMPTS} attempts with backoff, another running node has the key. This node
- * then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no
- * effect.
+ * Detects another node that uses this node's record signing key.
+ * <p>A record with this node's key that this process did not write may come from an earlier run of the same node. The node therefore republishes its records with higher versions. If the conflict recurs after {@value #MAX_ATTEMPTS} attempts with backoff, another running node must have the key. This node then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no effect.
  */
 final class DuplicateKeyGuard {
     static final int MAX_ATTEMPTS = 3;

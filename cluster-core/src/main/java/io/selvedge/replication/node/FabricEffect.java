@@ -15,8 +15,7 @@ import java.util.List;
 /** An action that the caller of a {@link RecordReplica} must perform. */
 public sealed interface FabricEffect {
     /**
-     * Reserves the versions of this node's key up to {@code upTo}. The reservation must be
-     * persisted before any later effect.
+     * Persists the highest record version that this node may use, so that no version is reused after a crash. This must complete before any later effect is executed.
      */
     record Reserve(Version upTo) implements FabricEffect {}
 

@@ -11,8 +11,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Finds the stored records that should be garbage-collected, reading only those that can be
- * affected.
+ * Finds the stored records that should be garbage-collected. To limit disk reads, it examines only the scopes that changed and the records of revoked writers where possible.
  */
 final class GarbageRecordFinder {
     private GarbageRecordFinder() {}
@@ -24,8 +23,8 @@ final class GarbageRecordFinder {
                         stored.scopes().stream().filter(scope -> !scope.isServiceShard()).toList(),
                         stored,
                         view);
-        // Rosters do not cover service shards, which are large, so read only the records of revoked
-        // writers.
+        // Service records are numerous and become garbage only when their writer is revoked, so
+        // read only the records of revoked writers.
         for (var usage : stored.usages()) {
             if (view.trust().isRevokedByAuthority(usage.writer())) {
                 stored.recordsOf(usage.writer()).stream()

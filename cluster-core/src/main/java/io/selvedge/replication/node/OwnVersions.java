@@ -47,8 +47,9 @@ final class OwnVersions {
     }
 
     private void reserveFrom(Version from) {
-        // Move to the next epoch if the sequence number would overflow, which another user of the
-        // key could provoke.
+        // Move to the next epoch (the high-order part of the version) if the sequence number would
+        // overflow. Another node with the same key could force this by publishing a huge sequence
+        // number.
         reserved =
                 from.sequence() < Long.MAX_VALUE - BLOCK_SIZE
                         ? new Version(from.epoch(), from.sequence() + BLOCK_SIZE)

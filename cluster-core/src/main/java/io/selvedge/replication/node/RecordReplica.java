@@ -100,9 +100,7 @@ public final class RecordReplica {
 
     /**
      * Restores a replica from the records on disk.
-     *
-     * @param reserved the last {@link FabricEffect.Reserve} of any earlier incarnation, or (1, 0)
-     *     if there was none
+     * @param reserved the highest record version that an earlier run of the node reserved with {@link FabricEffect.Reserve}, or (1, 0) on the first run
      */
     public RecordReplica(
             Identity self,
@@ -227,8 +225,7 @@ public final class RecordReplica {
     }
 
     /**
-     * Merges records from a trusted source. Revocations of an authority are not deferred, because
-     * the source is responsible for providing the successor's records.
+     * Merges records from a trusted source, such as the node's enrollment. Unlike in gossip, the revocation of an authority takes effect immediately, because such a source must also provide the new authority's records.
      */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         fromTrustedSource = true;
@@ -448,8 +445,7 @@ public final class RecordReplica {
     }
 
     /**
-     * Returns the decoded records of a scope, including previously read records that became corrupt
-     * on disk and are not yet repaired.
+     * Returns the decoded records of a scope. If a record has become corrupt on disk, the copy in the current view is used until the record has been fetched again.
      */
     private List<DecodedRecord> decodedRecords(Scope scope) {
         var decodedRecords = new ArrayList<>(records().decoded(scope));

@@ -58,6 +58,10 @@ public final class Envelope {
         return GossipCodec.encode(new GossipCodec.Datagram(sender.key(), signature, body));
     }
 
+/**
+     * Parses a datagram without verifying its signature.
+     * @throws MalformedRecord if the datagram is larger than {@link #SIZE_MAX} or is not a valid envelope
+     */
     public static Envelope parse(Kind kind, Bytes datagram) throws MalformedRecord {
         if (datagram.size() > SIZE_MAX) {
             throw new MalformedRecord(

@@ -36,8 +36,8 @@ public final class ProofOfPossession {
     private ProofOfPossession() {}
 
     /**
-     * Creates the proof for an authority that the keys of {@code node} and {@code ikePrivate}
-     * belong to the same node.
+     * Creates a proof that one node owns both the record key of {@code node} and the IKE key {@code ike}. The proof is valid only in grants from the given authority.
+     * @throws IllegalArgumentException if {@code ikePrivate} is not an EC key
      */
     public static Bytes prove(Signer node, IkeKey ike, PrivateKey ikePrivate, RecordKey authority) {
         var signingInput = signingInput(authority, node.key(), ike);

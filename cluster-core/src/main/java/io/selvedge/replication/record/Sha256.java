@@ -22,8 +22,7 @@ public final class Sha256 {
     }
 
     /**
-     * Returns the truncated hash of a slot. Strings are prefixed with their length, so that
-     * different slots never produce the same input.
+     * Returns the truncated hash of a record's scope, subject, type and writer. Strings are prefixed with their length, so that different field values never produce the same hash input.
      */
     public static Bytes of(Slot slot) {
         var digest = Digests.sha256();

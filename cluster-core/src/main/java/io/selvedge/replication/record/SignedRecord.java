@@ -63,16 +63,14 @@ public final class SignedRecord {
     }
 
     /**
-     * Returns the SHA-256 hash of the body, which distinguishes and orders records with the same
-     * slot and version.
+     * Returns the SHA-256 hash of the body. It distinguishes and orders conflicting records that a writer signed with the same version.
      */
     public Bytes hash() {
         return hash;
     }
 
     /**
-     * Returns the identifier of the slot in gossip listings: the first {@value
-     * GossipMessage#HASH_SIZE} bytes of its SHA-256 hash.
+     * Returns the identifier that all versions of this record share in gossip messages: the first {@value GossipMessage#HASH_SIZE} bytes of the SHA-256 hash of its scope, subject, type and writer.
      */
     public Bytes slotHash() {
         return slotHash;

@@ -14,7 +14,9 @@ import java.util.function.BinaryOperator;
 public final class SignedRecords {
     private SignedRecords() {}
 
-    /** Returns the highest version in each slot, sorted by slot. The first record wins a tie. */
+    /**
+     * Returns the highest version of each record, sorted by scope, type, subject and writer. If two records have the same version, the first is used.
+     */
     public static List<SignedRecord> newest(Collection<SignedRecord> records) {
         var newest = new TreeMap<Slot, SignedRecord>();
         var higher = BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version));

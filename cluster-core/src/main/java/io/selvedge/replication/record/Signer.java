@@ -14,8 +14,7 @@ import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 
 /**
- * Signs records with a writer's key. Callers must never sign two different payloads with the same
- * version, even after a crash. Every node would detect this as equivocation.
+ * Signs records with a writer's key. Callers must never sign two different payloads with the same version, even after a crash, because other nodes would then trust neither record.
  */
 public interface Signer {
     RecordKey key();

@@ -82,8 +82,7 @@ public final class ServiceReader {
     }
 
     /**
-     * Applies records so that the highest-priority authority wins. Slots with two conflicting
-     * records are ignored.
+     * Applies service records so that the record of the highest-priority authority wins. If an authority signed two conflicting records with the same version, both are skipped.
      */
     private static void apply(
             List<SignedRecord> records, List<RecordKey> authorities, Services.Builder change) {

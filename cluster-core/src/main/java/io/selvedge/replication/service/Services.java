@@ -40,8 +40,7 @@ public final class Services {
     private static final long ANY_NODE = -1;
 
     /**
-     * The maximum number of nodes to search for in an encoded record. Searching for more would cost
-     * as much as planning the service.
+     * The maximum number of node identifiers to search for in an encoded service. With more nodes, searching costs as much as planning the service again, so the service is simply treated as a match.
      */
     private static final int MAX_SEARCHED_NODES = 16;
 

@@ -12,8 +12,7 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A payload that an authority published within its constraints. If claims conflict, the first in
- * the natural order wins.
+ * A grant, Community or settings payload that an authority was allowed to publish, before conflicts between authorities are resolved. If two such claims conflict, the first in the natural order wins.
  */
 record AuthorityClaim<P extends Payload>(
         AuthorityPriority priority, Subject subject, Version version, P payload)
@@ -24,8 +23,7 @@ record AuthorityClaim<P extends Payload>(
                     .thenComparing(AuthorityClaim::version, Comparator.reverseOrder());
 
     /**
-     * Returns the highest-priority valid claim of the given type among the records of one scope, or
-     * null if there is none.
+     * Returns the valid payload of the given type from the highest-priority authority among the records of one scope, or null if there is none.
      */
     static <P extends Payload> @Nullable AuthorityClaim<P> first(
             Class<P> kind, Collection<DecodedRecord> scope, Trust trust) {

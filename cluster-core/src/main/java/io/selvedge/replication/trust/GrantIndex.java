@@ -23,9 +23,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted node grants, among which no two share a fabric address or key or have overlapping pod
- * CIDRs. Claims are accepted in priority order unless they conflict with an accepted claim, so the
- * result does not depend on the order of arrival. Not modified after it is shared.
+ * The trusted node grants, among which no two share a fabric address or key or have overlapping pod CIDRs. Published grants (claims) are accepted in priority order, skipping any that conflict with an accepted grant. The result therefore does not depend on the order of arrival. Not modified after it is shared.
  */
 final class GrantIndex {
     private final Map<Subject, AuthorityClaim<NodeGrant>> claims;
@@ -61,7 +59,9 @@ final class GrantIndex {
         podCidrs = new TreeMap<>(other.podCidrs);
     }
 
-    /** Resolves conflicts among the given claims, of which there must be at most one per node. */
+    /**
+     * Builds the index from published grants, at most one per node. If two grants conflict, only the one with the higher priority is trusted.
+     */
     static GrantIndex of(Collection<AuthorityClaim<NodeGrant>> claims) {
         var grants = new GrantIndex();
         claims.stream()
@@ -78,8 +78,7 @@ final class GrantIndex {
     }
 
     /**
-     * Returns the grants after the claims of some nodes changed. Claims without conflicts, the
-     * usual case, are replaced in a copy. Otherwise all claims are resolved again.
+     * Returns a new index after the published grants of some nodes changed. Usually there are no conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
      */
     GrantIndex with(Map<Subject, Optional<AuthorityClaim<NodeGrant>>> changes) {
         var next = new GrantIndex(this);
@@ -149,8 +148,7 @@ final class GrantIndex {
     }
 
     /**
-     * Replaces the claim for a node. Returns false if this may affect other claims, which must then
-     * all be resolved again.
+     * Replaces the published grant of a node. Returns false if the old or new grant conflicts with another node's grant, in which case the whole index must be rebuilt.
      */
     private boolean tryReplace(Subject subject, @Nullable AuthorityClaim<NodeGrant> now) {
         var before = claims.get(subject);
@@ -171,8 +169,7 @@ final class GrantIndex {
     }
 
     /**
-     * Removes a claim. Returns false if it was accepted and conflicts with a rejected claim, which
-     * may now be acceptable.
+     * Removes a published grant. Returns false if it had displaced a conflicting grant, which may now be acceptable, so that the whole index must be rebuilt.
      */
     private boolean tryRemove(AuthorityClaim<NodeGrant> claim) {
         var subject = claim.subject();

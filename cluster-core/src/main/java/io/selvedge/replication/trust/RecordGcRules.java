@@ -10,15 +10,8 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 
 /**
- * Decides which records in a scope are garbage and must be deleted. These are the records of a
- * writer that an authority revoked, the records that a roster no longer lists, and all records in
- * the scope of a node whose last grant was deleted. The decision depends only on this scope and the
- * {@code fabric} scope, so all replicas reach the same result.
- *
- * <p>The records on which the decision depends are never garbage: trust bundles, rosters and
- * revocations. Neither is the grant of a key that a site authority revoked, because that grant
- * determines whether the revocation is valid. Evidence of equivocation is deleted when its writer
- * is revoked; otherwise it would remain only on the nodes that received both records in time.
+ * Decides which records in a scope are garbage and must be deleted. A record is garbage if an authority revoked its writer, if its writer's roster (list of live records) omits it, or if it belongs to a node whose last grant was deleted. The decision depends only on this scope and the {@code fabric} scope, so all replicas reach the same result.
+ * <p>Trust bundles, rosters and revocations are never garbage, because the decision depends on them. The grant of a key that a site authority revoked is also retained, because that grant determines whether the revocation is valid. Conflicting records with the same version are deleted when their writer is revoked; otherwise only the nodes that received both records in time would have them.
  */
 public final class RecordGcRules {
     private final Trust trust;

@@ -22,9 +22,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The effective rosters of one scope, by writer. A roster lists the live records of its own writer
- * only. The latest publication whose slices have all arrived is in effect, so the previous roster
- * applies while a new one is incomplete.
+ * The rosters in effect for one scope, by writer. A roster is an authority's signed list of its own live records, published in one or more slices. The latest roster whose slices have all arrived is in effect, so the previous roster applies until the last slice of a new one arrives.
  */
 public final class Rosters {
     private final Map<RecordKey, CompleteRoster> complete = new HashMap<>();
@@ -46,14 +44,15 @@ public final class Rosters {
         return rosters;
     }
 
-    /** Returns the hash that identifies a record in a roster. */
+    /**
+     * Returns the hash that identifies a record in a roster (an authority's list of its live records).
+     */
     public static Bytes hash(RecordType type, Subject subject) {
         return Sha256.of(type, subject);
     }
 
     /**
-     * Returns whether the writer's roster has deleted the record. Records without a publication
-     * number, and trust bundles, rosters and revocations, are never deleted by a roster.
+     * Returns whether the record is deleted because its writer's roster (list of live records) omits it. Always false for records without a publication number, and for trust bundles, rosters and revocations.
      */
     boolean isDeleted(Header header) {
         var live = complete.get(header.writer());
@@ -64,19 +63,26 @@ public final class Rosters {
                 && !live.hashes().contains(hash(header.type(), header.subject()));
     }
 
-    /** The result of looking up a record in the rosters of a scope. */
+    /**
+     * The result of looking up a record in the rosters of a scope, which are the authorities' lists of live records.
+     */
     enum Listed {
-        /** There is no complete roster. */
+        /**
+         * No authority's list of live records has arrived in full, so the record's status is unknown.
+         */
         UNKNOWN,
-        /** At least one roster lists the record. */
+        /**
+         * At least one authority lists the record as live.
+         */
         YES,
-        /** There are complete rosters, but none lists the record. */
+        /**
+         * At least one authority's list of live records has arrived in full, but no list contains the record.
+         */
         NO
     }
 
     /**
-     * Looks up a record in the rosters of the matching writers, regardless of its publication
-     * number.
+     * Returns whether any of the matching writers lists the record as live in its roster, regardless of when the record was published.
      */
     Listed lookUp(RecordType type, Subject subject, Predicate<RecordKey> writers) {
         var name = hash(type, subject);

@@ -28,15 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The trusted authorities, their constraints, and the revoked keys.
- *
- * <p>The root lists the authorities. The root and all authorities can revoke keys, but the root key
- * cannot be revoked. A revocation stays valid if its writer is later revoked. An authority that is
- * no longer trusted is therefore revoked but remains listed.
- *
- * <p>A site authority can revoke a key only if the highest-priority grant for that key is within
- * its constraints. Issuing its own grant for the key does not let it revoke a node of an
- * unconstrained authority, or a node of another site authority whose grant has a proof of
- * possession.
+ * <p>The root key signs the list of authorities. The root and all authorities can revoke keys, but the root key cannot be revoked. An authority that is no longer trusted is revoked but remains listed, so that the revocations that it issued stay valid.
+ * <p>A site authority can revoke a key only if the highest-priority grant for that key is within its constraints. It cannot gain this right by issuing its own grant for the key, because a grant from an unconstrained authority, or one with a proof of possession, has higher priority.
  */
 public final class Trust {
     private static final Scope FABRIC = new Scope.Fabric();
@@ -84,8 +77,7 @@ public final class Trust {
     }
 
     /**
-     * Returns whether an authority's record is in the correct scope. A grant must also be for a key
-     * that is neither revoked nor an authority key.
+     * Returns whether an authority's record is stored in the scope that its type requires, for example a grant in the scope of its node. A grant must also be for a key that is neither revoked nor an authority key.
      */
     boolean isValidClaim(DecodedRecord record) {
         var scope = record.header().scope();
@@ -166,8 +158,7 @@ public final class Trust {
     }
 
     /**
-     * Returns whether any of the records affects trust, because it grants a key that a site
-     * authority tried to revoke.
+     * Returns whether any of the records is a grant for a key that a site authority tried to revoke. Such a grant determines whether that revocation is valid, so trust must be recomputed when it changes.
      */
     boolean dependsOn(Collection<DecodedRecord> records) {
         return !contested.isEmpty()

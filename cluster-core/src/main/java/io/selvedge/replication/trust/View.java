@@ -177,7 +177,9 @@ public final class View {
         return new View(root, now, trust, settings, grantsNow, communitiesNow, endpointsNow);
     }
 
-    /** Returns the nodes whose trusted endpoints may be affected by a change of grants. */
+    /**
+     * Returns the nodes whose endpoint records must be checked again after a change of grants: the nodes whose grants changed, or all nodes if a connector's grant changed.
+     */
     private static Set<Subject> affectedNodes(
             GrantIndex before, GrantIndex after, Set<Scope> scopes) {
         Set<Subject> affectedNodes = new HashSet<>(after.changedSince(before));
@@ -232,8 +234,7 @@ public final class View {
     }
 
     /**
-     * Returns the highest epoch in which an authority has published fabric settings, or 0. The
-     * epoch increases when the journal is restored or rebuilt.
+     * Returns the authority's epoch, a counter that increases whenever its journal is restored or rebuilt. The value is the highest epoch among the fabric settings records, or 0 if there are none.
      */
     public long epoch() {
         return stored.getOrDefault(FABRIC, List.of()).stream()
@@ -360,8 +361,7 @@ public final class View {
     }
 
     /**
-     * Returns the backbone peers of a node. Two nodes are backbone peers only if each node's grant
-     * lists the other.
+     * Returns a node's backbone peers: nodes in other sites to which it has a tunnel only for exchanging records. Two nodes are backbone peers only if each node's grant lists the other.
      */
     public SortedSet<Subject> backbone(Subject node) {
         var own = grants.trusted(node);

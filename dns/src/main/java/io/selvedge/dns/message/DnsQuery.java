@@ -76,9 +76,7 @@ public final class DnsQuery {
     }
 
     /**
-     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data.
-     * Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if
-     * no response must be sent, because the message is too short or is itself a response.
+     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data. Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if the message must be dropped without a response, because it is too short or is itself a response.
      */
     public @Nullable Rcode read(int length) {
         size = length;
@@ -172,8 +170,7 @@ public final class DnsQuery {
     }
 
     /**
-     * Returns the question and its flags. Like the methods below, it requires that {@link #read}
-     * returned {@code NOERROR}.
+     * Returns the query's question and its DNSSEC flags. Call this method only after {@link #read} has returned {@code NOERROR}. The same applies to the methods that follow it.
      */
     public Request request() {
         return new Request(

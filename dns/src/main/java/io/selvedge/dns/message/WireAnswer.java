@@ -34,7 +34,9 @@ public final class WireAnswer {
     final int answers;
     final int authorities;
 
-    /** The number of leading records that have equal length and are rotated between responses. */
+    /**
+     * The number of address records at the start of the answer whose order is rotated between responses to spread the load. These records all have the same length.
+     */
     final int rotatable;
 
     /** Whether answer records were omitted because they exceed the maximum message size. */

@@ -19,7 +19,9 @@ public final class DnsCounters {
     public enum DropReason {
         /** The message is not a DNS query. */
         MALFORMED,
-        /** An external client sent the query to the address that is reserved for local pods. */
+        /**
+         * A client that is neither a local pod nor the host sent the query to an address that serves only local clients.
+         */
         EXTERNAL,
         RATE,
         /** Too many queries are already waiting for upstream servers. */

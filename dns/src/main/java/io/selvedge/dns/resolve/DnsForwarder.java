@@ -102,9 +102,8 @@ final class DnsForwarder {
     }
 
     /**
-     * Returns the cache entry if it is fresh or still within the serve-stale period, and otherwise
-     * null. Negative answers are also served stale, because a pod queries both IP families and
-     * every search domain, and may give up after a single failure.
+     * Returns the cached answer if it is fresh or has expired recently enough to be served stale, and otherwise null.
+     * <p>Negative answers are also served stale. To resolve one name, a pod sends queries for both IP families and every search domain, most of which get negative answers. If any of these queries fails instead, the pod may abandon the whole lookup.
      */
     private @Nullable CachedAnswer usable(Request request) {
         var cached = cache.get(request);

@@ -95,8 +95,7 @@ public final class DnsResponder {
     }
 
     /**
-     * Applies the response rate limit. Every second excess query from an external client gets a
-     * truncated response, so that a client whose address is being spoofed can still retry over TCP.
+     * Applies the response rate limit, and returns whether the query may be answered. Of an external client's queries above the limit, every second query gets an empty, truncated response. An attacker can exhaust a client's limit by spoofing its address, and the truncated response makes the real client retry over TCP, which is not limited.
      */
     private boolean isWithinRate(DnsQuery query, DnsClient requester) {
         var client = requester.client();
@@ -199,9 +198,8 @@ public final class DnsResponder {
     }
 
     /**
-     * Resolves a name as for a local pod, and passes the explanation to the callback immediately or
-     * within a few seconds. It uses the first of the questions that is forwarded or whose name
-     * exists in a local zone, and otherwise the last question.
+     * Resolves a name as it would be resolved for a local pod, and passes the answer with an explanation to the callback, immediately or within a few seconds.
+     * @param questions the questions that a pod would try along its DNS search path, in order; a question is skipped if its name does not exist in a local zone, unless it is the last question
      */
     public void explain(List<Question> questions, Consumer<Resolution> callback) {
         var question = questions.getFirst();

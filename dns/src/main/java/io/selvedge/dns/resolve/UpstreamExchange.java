@@ -147,8 +147,7 @@ final class UpstreamExchange {
     }
 
     /**
-     * Sends a loop-detection query to a server that timed out. A query that loops back to this node
-     * waits for its own answer, so a forwarding loop looks like a timeout.
+     * Checks whether an upstream server that timed out forwards queries back to this node, by sending it a query for a unique random name. Such a loop appears as a timeout, because the returning query is merged with the original lookup and waits for it.
      */
     private void probeForLoop(Upstream upstream) {
         var name = upstream.loopProbe(request.question().name());

@@ -78,7 +78,9 @@ final class DnsSockets implements AutoCloseable {
         return loop;
     }
 
-    /** Opens a UDP listener. Like the methods below, it must be called on the event loop thread. */
+    /**
+     * Opens a UDP listener for DNS queries. Must be called on the event loop thread, as must all methods of this class that create sockets.
+     */
     Listener listenUdp(DnsServer.ListenEndpoint endpoint, ClientAdmission admission)
             throws IOException {
         var at = endpoint.address();

@@ -35,8 +35,7 @@ final class MmsgBuffer {
     private static final int RECEIVED = 56;
 
     /**
-     * The offset of {@code iov_len} in a slot. After the array of headers, each datagram has a slot
-     * that contains an iovec, the peer address and the payload.
+     * The offset in bytes of the {@code iov_len} field within the memory area of one datagram. These areas follow the array of headers, and each contains an iovec, the peer address and the payload.
      */
     private static final int CAPACITY = 8;
 

@@ -234,8 +234,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
     }
 
     /**
-     * Answers a reverse lookup, or returns null if the address is unknown and outside the cluster,
-     * so that the query can be forwarded.
+     * Answers a reverse (PTR) lookup. Returns null if the address belongs to no Service or endpoint and is outside the cluster's CIDRs; the caller then forwards the query upstream.
      */
     @Nullable ZoneAnswer reverse(Question question, IpAddress address) {
         var names = new ArrayList<@Nullable DomainName>();

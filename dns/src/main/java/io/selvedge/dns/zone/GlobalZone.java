@@ -5,9 +5,7 @@ package io.selvedge.dns.zone;
 import java.util.List;
 
 /**
- * Answers DNS queries for the FabEdge-compatible zone {@code global}. FabEdge prefers the client's
- * own cluster, which contains all endpoints as long as a fabric has only one cluster. Healthy
- * endpoints close to the client are listed first.
+ * Answers DNS queries for the FabEdge-compatible zone {@code global}. FabEdge prefers endpoints in the client's own cluster. A fabric has only one cluster, so all endpoints qualify. Healthy endpoints close to the client are listed first.
  */
 record GlobalZone(ServiceDirectory directory) {
     private static final String NO_SUCH_NAME =

@@ -66,9 +66,7 @@ public final class LocalZones {
     }
 
     /**
-     * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code
-     * till.shop.svc.cluster.local.lan}, and null for any other name. Pods query such names first,
-     * and some give up if forwarding the query fails.
+     * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code till.shop.svc.cluster.local.lan}, and null for any other name. A pod's resolver tries such names before the real name. They are answered locally because forwarding fails while the upstream servers are unreachable, and some resolvers then never try the real name.
      */
     public @Nullable ZoneAnswer answerSearchPathName(DomainName name) {
         for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL)) {

@@ -139,7 +139,9 @@ final class ServiceDirectory {
         return facts.services().hasNamespace(namespace);
     }
 
-    /** Returns a superset of the Services that have a DNS name for the address. */
+    /**
+     * Returns the Services that may have the given address as a ClusterIP or an endpoint, for a reverse DNS lookup. The list can include Services that do not have the address, so the caller must check each Service.
+     */
     List<Entry> candidatesAt(IpAddress address) {
         var ids = facts.services().candidatesAt(address);
         var all = frontendTable();
@@ -148,8 +150,7 @@ final class ServiceDirectory {
     }
 
     /**
-     * Returns whether the address is in a pod or service CIDR, so that no upstream server can
-     * resolve it.
+     * Returns whether the address is in one of the cluster's pod or service CIDRs. Reverse lookups for such addresses are not forwarded, because no upstream server knows them.
      */
     boolean isClusterAddress(IpAddress address) {
         var settings = facts.view().settings();

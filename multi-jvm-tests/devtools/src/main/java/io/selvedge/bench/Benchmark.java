@@ -10,8 +10,7 @@ import java.util.List;
  */
 public interface Benchmark {
     /**
-     * Runs the benchmark once. Implementations invoke the build through its launcher script,
-     * because its class layout is unknown.
+     * Runs the benchmark once against a build and returns the measurements. The build may be an earlier commit with different classes, so implementations must start it through its {@code ./selvedge} launcher script.
      */
     List<Measurement> measure(GitCheckout build);
 }

@@ -16,16 +16,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Measures the latency of diagnostic CLI commands against a lab, including the launcher. The time
- * of an empty JVM run with the same options is measured in each round and subtracted. The commands
- * locate their node through its configuration file, as on a real host.
- *
+ * Measures the latency of diagnostic CLI commands, such as {@code status}, against a test fabric (lab). Each round also times a JVM that exits immediately, and subtracts that time to exclude JVM startup. The commands locate their node through its configuration file, as on a real host.
  * @param manifests the lab's manifests, which are the same for every build
  */
 record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
     private static final int REPETITIONS = 15;
 
-    /** The wait before measuring, because five newly started JVMs fully load two CPUs. */
+    /**
+     * The delay between starting the lab and measuring. The lab's five node JVMs fully load two CPUs just after they start, which would distort the results.
+     */
     private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
     /** A CLI command to measure, the situation in which it runs, and its expected exit code. */
@@ -45,8 +44,7 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
                             ExitCode.UNREACHABLE));
 
     /**
-     * The commands that are measured while edge2 is unresponsive. They use {@code --no-wait} to
-     * exit after their first answer.
+     * The CLI commands that are timed while the JVM of node edge2 is suspended. The {@code --no-wait} option makes each command exit after printing its first result.
      */
     private static final List<Query> UNRESPONSIVE_QUERIES =
             List.of(
@@ -110,8 +108,7 @@ record CliLatencyBenchmark(Path manifests, ProgressPrinter progress) implements 
     }
 
     /**
-     * Returns whether all measured commands give their expected results yet. Edges join the Akka
-     * cluster only after their tunnels are established.
+     * Returns whether every benchmarked CLI command already exits with its expected code. This takes a while after the lab starts, because the commands query edges through the Akka cluster, which edges join only after their tunnels are established.
      */
     private static boolean isReady(GitCheckout build) {
         try {

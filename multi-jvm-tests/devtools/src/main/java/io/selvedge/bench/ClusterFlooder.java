@@ -29,15 +29,16 @@ import javax.net.ssl.SSLSocket;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Creates the {@link Flooder} senders that flood a connector's Akka cluster port. They run in place
- * of the hostile node's own JVM.
+ * Creates the senders with which a {@link Flooder} floods a connector's Akka cluster port. The benchmark first kills the node agent on the attacking node, and the senders then use that node's identity.
  */
 record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector) {
-    /** A remote query that every node is allowed to send. */
+    /**
+     * The name of the remote query that is used to flood a connector. Every node is authorized to send this query.
+     */
     private static final String QUERY = "flight";
 
     /**
-     * The time after which an unanswered flood is aborted, because it no longer measures anything.
+     * The longest time to wait for a reply from the flooded connector. The flood is then aborted, because the benchmark is valid only while the connector processes the messages.
      */
     private static final int TIMEOUT_MILLIS = 8_000;
 
@@ -111,8 +112,7 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
     }
 
     /**
-     * Returns a sender that performs full TLS handshakes. They run sequentially, so the actual rate
-     * is lower than the requested rate.
+     * Returns a flood sender that performs a full TLS handshake with the connector on each call. Each handshake must finish before the next starts, so the flood may not reach the requested rate.
      */
     private Flooder.Sender handshakes(TlsStores stores) throws IOException {
         var sockets = TlsContexts.of(stores).getSocketFactory();

@@ -86,7 +86,7 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
                         try (var client = server.accept()) {
                             client.getOutputStream().write(1);
                         } catch (IOException ended) {
-                            /* The client counts the failure. */
+                            /* No handling is needed here: the client thread counts the failed connection. */
                         }
                     }
                 });

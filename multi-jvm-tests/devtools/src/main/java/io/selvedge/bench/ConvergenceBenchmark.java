@@ -19,10 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Measures the time from the start of the first edge process until all pairs of pods in a Community
- * have answered each other's pings. The same external pings are used for every build, and the
- * status that the build reports is ignored.
- *
+ * Measures the time from the start of the first edge process until all pairs of pods in a Community have answered each other's pings. The benchmark sends the pings itself instead of reading the nodes' status, so that all builds are measured in the same way.
  * @param busy the number of busy-loop processes that generate background CPU load
  */
 record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) implements Benchmark {
@@ -60,8 +57,9 @@ record ConvergenceBenchmark(int edges, int busy, ProgressPrinter progress) imple
                             try {
                                 build.lab("up", "-f", manifests.toString());
                             } catch (LabException timedOut) {
-                                // The lab continues to run after 'lab up' times out, and only the
-                                // pings matter here.
+                                // 'lab up' may time out on a large lab, but leaves the lab running.
+                                // The benchmark continues, because it detects convergence with its
+                                // own pings.
                             }
                         });
         if (!Await.until(TIMEOUT, () -> !run("ip", "netns", "pids", netns("edge1")).isBlank())) {

@@ -80,7 +80,8 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
         edge.stop().preload(SERVICES).start();
         double rssWithoutDns = edge.settledRss();
         Files.delete(options);
-        edge.stop().start(); // The other DNS servers listen on the edge's DNS address.
+        edge.stop().start(); // Restart the edge with DNS enabled, because the compared DNS servers
+                             // also bind to the edge's DNS address.
         progress.print("creating the same services in the API server for CoreDNS");
         SERVICES.create(lab, 0);
         try (var coreDns = CoreDns.start(lab, EDGE, programs, "127.0.0.1:9")) {

@@ -34,9 +34,7 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * Controls a real edge node for which the benchmark acts as both authority and connector: it signs
- * service records and sends them through the tunnel. As for kube-proxy, the latency of a change is
- * measured from the moment when the update is sent to the node.
+ * Controls the real edge node that the service and DNS benchmarks measure. The benchmark replaces the cloud: it signs service records with the authority's key and sends them to the edge through the connector's tunnel. The latency of a change is measured from the moment when the update is sent.
  */
 final class EdgeUnderTest implements AutoCloseable {
     private static final String EDGE = "edge1";
@@ -154,8 +152,7 @@ final class EdgeUnderTest implements AutoCloseable {
     }
 
     /**
-     * Waits until the edge is idle, so that follow-up work such as a second check of the table does
-     * not affect the next measurement.
+     * Waits until the edge's CPU usage is below 10%. Otherwise follow-up work, such as rechecking the nftables service table, would be included in the next measurement.
      */
     private void awaitIdle() {
         await(() -> {

@@ -26,9 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Emulates a group of edges that share one address, each with its own key. One IKE daemon
- * negotiates all their tunnels, and the kernel answers probes for them. Groups are small because a
- * daemon's cost per tunnel grows with its number of tunnels.
+ * Emulates a group of edge nodes for the tunnel benchmark. The edges share one IP address and one IKE daemon, but each has its own key. The kernel answers health probes to their addresses. A group is small because the daemon's CPU cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
     static final int EDGES = 50;
@@ -58,8 +56,8 @@ final class EmulatedSite implements AutoCloseable {
             List<Connection> connections,
             List<OwnIkeKey> keys) {
         this.keys = keys;
-        // Set the local address explicitly, or the daemon would read all routes for each tunnel to
-        // find it.
+        // Set each tunnel's local address explicitly. Otherwise the IKE daemon would scan the whole
+        // routing table once per tunnel to choose a source address.
         this.connections =
                 connections.stream()
                         .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))

@@ -25,12 +25,8 @@ import java.util.Objects;
 import java.util.stream.DoubleStream;
 
 /**
- * Measures a lab connector while a {@link Flooder} on another node floods it. Reports the
- * additional CPU time of all the connector's processes, and the additional delay until an edge
- * receives a change.
- *
- * @param first the message kind that is sent first, before the connector has throttled the sender;
- *     the other kinds of its group follow
+ * Measures the effect of a message flood from a hostile node (see {@link Flooder}) on a connector. Reports the additional CPU time of the connector's processes, and the additional delay until an edge receives a configuration change.
+ * @param first the message kind that is sent first, before the connector has throttled the sender; the other kinds that the same connector component handles follow
  * @param oneMinute whether to send only the first kind, for one minute
  */
 record FloodBenchmark(
@@ -68,7 +64,8 @@ record FloodBenchmark(
         Await.sleep(SETTLE_TIME);
         var idleSamples =
                 DoubleStream.generate(() -> cpuUsage(connector)).limit(5).summaryStatistics();
-        // Use the minimum of several samples, because a newly started JVM is still compiling code.
+        // Use the lowest sample as the idle CPU usage, because JIT compilation in the newly started
+        // JVM inflates the other samples.
         double idle = idleSamples.getMin();
         var results = new ArrayList<Measurement>();
         results.add(
@@ -83,8 +80,9 @@ record FloodBenchmark(
             return results;
         }
         var delays = new ArrayList<Double>();
-        // Measure CPU time and delays in separate passes, or the authority's work on the changes
-        // would be attributed to the flood.
+        // Measure CPU time and propagation delay in separate passes. The delay pass changes
+        // manifests, and the CPU time for processing those changes must not be attributed to the
+        // flood.
         results.add(
                 new Measurement(
                         "onset",
@@ -193,8 +191,7 @@ record FloodBenchmark(
     }
 
     /**
-     * Changes the connector's Node manifest several times and returns the seconds until an edge had
-     * each new grant, in ascending order.
+     * Changes the connector's Node manifest several times and measures how long each change takes to reach edge1. Returns the delays in seconds, in ascending order.
      */
     private static List<Double> changeDelays(Lab lab) throws IOException {
         var file = lab.intentDirectory().resolve("nodes.yaml");

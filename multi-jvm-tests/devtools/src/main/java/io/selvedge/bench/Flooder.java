@@ -39,16 +39,15 @@ import java.util.stream.Stream;
  */
 final class Flooder {
     /**
-     * The number of distinct messages in a flood. It exceeds both the receiver's cache of verified
-     * messages and the number that the receiver accepts from one sender per minute.
+     * The number of distinct messages that a flood cycles through. The number exceeds both the size of the receiver's cache of verified messages and the receiver's per-minute limit for one sender.
      */
     private static final int DISTINCT_MESSAGES = 2_400;
 
     /**
-     * The version epoch for flood messages, higher than any epoch that the node or an earlier flood
-     * has used.
+     * The epoch (the most significant part of a record version) for flood messages. It is the current time in seconds, so the messages are newer than any that the node or an earlier flood has sent.
      */
-    @SuppressWarnings("TimeInStaticInitializer") // Each process runs only one flood.
+    @SuppressWarnings("TimeInStaticInitializer") // Reading the clock once at class loading is safe,
+                                                 // because each process runs only one flood.
     private static final long EPOCH = Instant.now().getEpochSecond();
 
     private static final int REPORTS_PER_BATCH = 32;
@@ -231,8 +230,7 @@ final class Flooder {
     }
 
     /**
-     * Builds a full batch of reports. The journal treats each batch as new even if earlier batches
-     * were lost, until the flood starts to repeat its messages.
+     * Builds a flood message that contains a full batch of reports. Each batch has its own range of sequence numbers, so the receiver stores it as new data even if earlier batches were lost.
      */
     private static ReportMessage batch(int number) {
         long first = (long) number * REPORTS_PER_BATCH;

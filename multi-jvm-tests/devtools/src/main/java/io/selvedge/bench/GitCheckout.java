@@ -132,8 +132,8 @@ public final class GitCheckout implements AutoCloseable {
      */
     void build() {
         selvedge("version");
-        // An older launcher has already created all archives at this point, and rejects this
-        // command.
+        // Ignore the exit code. The launcher of an older commit has no 'build' command, but has
+        // already created its CDS archives during 'version' above.
         Exec.run(List.of(file("selvedge").toString(), "build"), "");
     }
 

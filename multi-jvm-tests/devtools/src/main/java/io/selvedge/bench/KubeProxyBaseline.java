@@ -19,9 +19,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the real kube-proxy in nftables mode against the lab's API server, as a baseline for the
- * service benchmark. It is configured to sync immediately after each change, and not periodically
- * during the benchmark.
+ * Runs the real kube-proxy in nftables mode against the lab's API server, so that the service benchmark can compare Selvedge with it. kube-proxy is configured to sync immediately after each change, and its periodic sync interval is longer than the benchmark.
  */
 final class KubeProxyBaseline implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -49,8 +47,7 @@ final class KubeProxyBaseline implements AutoCloseable {
     }
 
     /**
-     * Starts kube-proxy and measures its startup and its full load. The full load time comes from
-     * kube-proxy's own metric, which excludes process startup and the initial API list requests.
+     * Starts kube-proxy and measures two times: from process start until all service rules are installed, and the first full rule sync alone. The sync time comes from kube-proxy's own metric.
      */
     List<Measurement> start(SyntheticServices services) throws IOException {
         services.create(lab, createdServices);

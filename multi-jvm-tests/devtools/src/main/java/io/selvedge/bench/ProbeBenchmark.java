@@ -29,8 +29,7 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
     private static final Duration MEASURE_TIME = Duration.ofMinutes(3);
 
     /**
-     * The minimum wait between cuts, because probes run at a higher rate for a few seconds after a
-     * change.
+     * The minimum wait between two simulated path failures. Nodes probe faster for a few seconds after a path changes, so an earlier failure would be detected unrealistically quickly.
      */
     private static final Duration COOL_DOWN = Duration.ofSeconds(8);
 
@@ -87,9 +86,7 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
     }
 
     /**
-     * Returns nftables rules that count the traffic on a tunnel interface. The table has a name
-     * that the node regards as its own, because a foreign table would trigger extra probes. Large
-     * pings are MTU probes and are excluded. TCP and UDP probes use the discard port.
+     * Returns nftables rules that count the probe traffic and the total traffic on a tunnel interface. Pings larger than 200 bytes are MTU probes and are not counted. The table name starts with {@code selvedge}, because the node would send extra probes if it detected another program's table.
      */
     private static String counterRules(String device) {
         return """

@@ -10,9 +10,7 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * Reads the statistics of a process from proc(5). A process that has exited reports zero CPU time
- * and writes, because they are attributed to its parent.
- *
+ * Reads the statistics of a process from proc(5). For a process that has exited, the CPU time and the write count are zero, because the kernel has added them to the parent process.
  * @param directory the directory {@code /proc/PID}
  */
 record ProcessStats(Path directory) {
@@ -23,8 +21,7 @@ record ProcessStats(Path directory) {
     private static final int TICKS_PER_SECOND = 100;
 
     /**
-     * The index of the utime field in the stat file, counted after the command name. The name can
-     * contain any character and ends at the last closing parenthesis.
+     * The index of the utime field in {@code /proc/PID/stat}, counted from the first field after the command name. Counting starts there because the command name may itself contain spaces.
      */
     private static final int UTIME_INDEX = 11;
 
@@ -32,7 +29,9 @@ record ProcessStats(Path directory) {
         return Long.parseLong(String.valueOf(directory.getFileName()));
     }
 
-    /** Returns the {@code /proc} files of the process with this ID. */
+    /**
+     * Returns a reader for the {@code /proc} statistics of the process with the given ID.
+     */
     static ProcessStats of(long pid) {
         return new ProcessStats(Path.of("/proc/" + pid));
     }

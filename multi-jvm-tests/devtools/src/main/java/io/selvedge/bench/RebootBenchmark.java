@@ -25,7 +25,7 @@ record RebootBenchmark(Path manifests, int busy) implements Benchmark {
     private static final Duration SETTLE_TIME = Duration.ofSeconds(20);
 
     /**
-     * The time for which the edge stays down, which is shorter than the boot time of any real host.
+     * The time between the simulated power-off of the edge and its restart. A real host takes longer than this to boot.
      */
     private static final Duration DOWNTIME = Duration.ofSeconds(10);
 

@@ -41,8 +41,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /**
-     * The manifests of cloud Nodes that have no real host, to which the synthetic pods are
-     * assigned.
+     * The manifests of fake cloud Nodes, which exist only in the API server. The benchmark's synthetic pods are assigned to these Nodes.
      */
     private static final String SYNTHETIC_NODES =
             IntStream.range(0, SyntheticServices.PODS)

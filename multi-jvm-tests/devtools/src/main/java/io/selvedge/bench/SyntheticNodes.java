@@ -39,8 +39,7 @@ record SyntheticNodes(int size) {
     }
 
     /**
-     * Returns the number of records that the authority signs for the synthetic nodes: one grant,
-     * one roster and one service record per node.
+     * Returns the number of records that the authority signs for the synthetic nodes. There are three per node: its grant (identity and addresses), its roster (list of live records) and its Service.
      */
     int records() {
         return 3 * size;

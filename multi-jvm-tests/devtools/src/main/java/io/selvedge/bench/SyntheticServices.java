@@ -37,8 +37,7 @@ record SyntheticServices(int size) {
     }
 
     /**
-     * Returns the address of a service's pod. Only the address of the first pod depends on the
-     * generation.
+     * Returns the IP address of one pod of a synthetic service. Increasing {@code generation} changes the address of pod 0, which simulates a pod restart; the other pods have fixed addresses.
      */
     static String address(int service, int pod, int generation) {
         int index = service + (pod == 0 ? generation : 0);

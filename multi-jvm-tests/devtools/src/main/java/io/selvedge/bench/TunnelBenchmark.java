@@ -33,9 +33,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Measures how a connector handles tunnels from many {@link SyntheticNodes}, which are emulated by
- * {@link EmulatedSite}s. The measured connector does not run the authority and the other connector
- * is stopped, so the JVM's CPU time and memory are attributable to the tunnels.
+ * Measures the time, CPU and memory that a connector needs to re-establish tunnels with many edges, which {@link EmulatedSite}s emulate. The measured connector does not run the authority, so its resource usage comes only from the tunnels.
  */
 record TunnelBenchmark(
         Path manifests, SyntheticNodes synthetic, boolean workers, ProgressPrinter progress)
@@ -90,8 +88,9 @@ record TunnelBenchmark(
             var oldDaemons = daemons(data);
             oldDaemons.forEach(ProcessHandle::destroyForcibly);
             oldDaemons.forEach(each ->
-                    each.onExit().join()); // The CPU time of the killed daemons is now part of the
-            // JVM's child process time.
+                    each.onExit().join()); // Wait for the killed daemons to exit. The kernel then
+                                           // adds their CPU time to the parent JVM, which must
+                                           // happen before the measurement starts.
             var before = jvm.cpuTime();
             double seconds = connect(sites);
             return List.of(
@@ -127,8 +126,7 @@ record TunnelBenchmark(
     }
 
     /**
-     * Waits until the connector has a grant for every synthetic node, and returns the payloads of
-     * all its records.
+     * Waits until the connector has received the grant (the authority's signed identity record) of every synthetic node. Returns the payloads of all records that the connector stores.
      */
     private List<Payload> awaitGrants(Path data) throws IOException {
         progress.print("waiting for the grants of " + synthetic.size() + " nodes");

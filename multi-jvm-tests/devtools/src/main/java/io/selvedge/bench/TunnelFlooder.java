@@ -22,8 +22,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Creates the {@link Flooder} senders that flood a connector with IKE, STUN and ICMP traffic. They
- * run in place of the hostile node's own JVM.
+ * Creates the senders with which a {@link Flooder} floods a connector with IKE, STUN and ICMP traffic. The benchmark first kills the node agent on the attacking node, and the senders then use that node's IKE daemon.
  */
 final class TunnelFlooder {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -55,8 +54,8 @@ final class TunnelFlooder {
         connectionConfig = found.getValue();
         if (daemon.stream("list-sas", "list-sa", ikeRequest().build()).stream()
                 .allMatch(each -> "DELETING".equals(each.section(connection).text("state")))) {
-            initiate(); // The previous flood was killed after deleting the tunnel and before
-            // re-creating it.
+            initiate(); // Re-create the tunnel, because an earlier flood process may have been
+                        // killed just after it deleted the tunnel.
         }
         awaitNewerSa(0);
     }
@@ -126,8 +125,7 @@ final class TunnelFlooder {
     }
 
     /**
-     * Rekeys the IKE SA and waits for the new SA. Rekeys and reconnects run sequentially, so the
-     * actual rate is lower than the requested rate.
+     * Rekeys the IKE SA with the connector and waits until the new SA is established. Because each call waits, a rekey flood may not reach the requested rate.
      */
     private void rekey() throws IOException {
         long previousId = awaitNewerSa(0);

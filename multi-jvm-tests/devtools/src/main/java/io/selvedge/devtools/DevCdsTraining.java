@@ -8,8 +8,7 @@ import io.selvedge.lab.LabSession;
 import java.io.IOException;
 
 /**
- * Runs {@link CliCdsTraining} with the developer tools installed, so that the AOT cache of a source
- * checkout also contains the classes that {@code --lab} needs.
+ * Runs the CLI's class-loading warm-up ({@link CliCdsTraining}) with the developer tools installed. The JVM's ahead-of-time (AOT) cache records the loaded classes, so commands with {@code --lab} also start quickly.
  */
 final class DevCdsTraining {
     private DevCdsTraining() {}
@@ -19,7 +18,8 @@ final class DevCdsTraining {
         try {
             LabSession.authoritySocket("training");
         } catch (LabException expected) {
-            // The lab does not exist. The call only loads the classes of the lookup.
+            // Expected, because no lab has this name. The lookup runs only to load its classes into
+            // the AOT cache.
         }
         CliCdsTraining.main(arguments);
     }

@@ -13,8 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * A placeholder for a command that the {@code ./selvedge} launcher script of a source checkout runs
- * through Maven. It exists only to provide help text and shell completion.
+ * A placeholder that provides help text and shell completion for a developer command, such as {@code selvedge test}. The {@code ./selvedge} launcher script intercepts these commands and runs them itself, so the placeholder contains no implementation.
  */
 abstract sealed class LauncherCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -49,7 +48,8 @@ abstract sealed class LauncherCommand implements Runnable {
                 "  selvedge test --only kernel",
                 "  selvedge test --only ViewProperties --seed 42"
             })
-    @SuppressWarnings("UnusedVariable") // read by help and shell completion
+    @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
+                                        // completion
     static final class RunTests extends LauncherCommand {
         @Option(names = "--full", description = "Run all test groups with a new random seed.")
         private boolean full;
@@ -91,7 +91,8 @@ abstract sealed class LauncherCommand implements Runnable {
                         + " downloaded once, from this host's mirror."
             },
             footer = {"  selvedge images", "  selvedge images --arch amd64"})
-    @SuppressWarnings("UnusedVariable") // read by help and shell completion
+    @SuppressWarnings("UnusedVariable") // picocli reads the fields by reflection for help and shell
+                                        // completion
     static final class BuildImages extends LauncherCommand {
         @Option(
                 names = "--arch",
@@ -131,7 +132,8 @@ abstract sealed class LauncherCommand implements Runnable {
                 arity = "0..1",
                 paramLabel = "SECONDS",
                 description = "How long to fuzz each target, in seconds (default: 60).")
-        @SuppressWarnings("UnusedVariable") // read by help and shell completion
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+                                            // shell completion
         private int seconds = 60;
 
         @Parameters(
@@ -140,7 +142,8 @@ abstract sealed class LauncherCommand implements Runnable {
                 paramLabel = "TARGET",
                 description =
                         "Regular expression that selects fuzz targets by name (default: all).")
-        @SuppressWarnings("UnusedVariable") // read by help and shell completion
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+                                            // shell completion
         private String target = ".*";
     }
 
@@ -156,7 +159,8 @@ abstract sealed class LauncherCommand implements Runnable {
                 arity = "0..1",
                 paramLabel = "PATTERN",
                 description = "Regular expression that selects mutants by name (default: all).")
-        @SuppressWarnings("UnusedVariable") // read by help and shell completion
+        @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection for help and
+                                            // shell completion
         private String pattern = ".*";
     }
 }

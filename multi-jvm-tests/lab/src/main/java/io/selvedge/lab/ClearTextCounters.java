@@ -82,8 +82,10 @@ public final class ClearTextCounters {
         if (topology.sites().stream()
                 .anyMatch(site ->
                         site.gatewayName().equals(router) && site.natType() == NatType.DOUBLE)) {
-            return List.of("frames", "from-lan"); // The outer NAT drops test packets from the WAN,
-            // so from-wan cannot be verified.
+            return List.of("frames", "from-lan"); // With double NAT, the outer NAT drops test
+                                                  // packets from the WAN before they reach the
+                                                  // gateway. The gateway's from-wan counter
+                                                  // therefore cannot be verified and is omitted.
         }
         return router.equals(LabTopology.WAN)
                 ? List.of("router")
@@ -119,9 +121,7 @@ public final class ClearTextCounters {
     }
 
     /**
-     * Sends test packets to each protected IPv4 prefix, from each LAN and from the WAN router
-     * through each site gateway. Returns the names of the counters that missed some of these
-     * packets.
+     * Tests the clear-text counters by sending unencrypted pings to each IPv4 cluster, service and fabric CIDR, both from each LAN and from the WAN router. Returns the names of the counters that missed some of these pings.
      */
     private List<String> sendTestPackets() {
         var v4 = protectedCidrs.stream().filter(cidr -> !cidr.isV6()).toList();

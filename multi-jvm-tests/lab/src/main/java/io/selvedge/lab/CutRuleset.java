@@ -12,16 +12,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Translates the lab's network cuts into nftables scripts, one for the WAN router and one for each
- * site gateway. Each script replaces the previous cut rules in its namespace. The translation has
- * no side effects and does not depend on the order of the cuts.
- *
- * <p>A node is isolated at its port on the LAN bridge, and a site at its uplink on the WAN router.
- * Two nodes on one LAN are separated where the bridge forwards between their ports. Two nodes of
- * different sites are separated where their gateways forward, using the addresses before NAT. A
- * gateway sees all nodes behind another NAT as one address, so cutting a pair behind two NATs
- * disconnects each node from the other node's entire site.
- *
+ * Translates the lab's simulated network partitions (cuts) into nftables drop rules, with one script for the WAN router and one for each site gateway. Each script replaces the previous drop rules in its namespace. The translation has no side effects and does not depend on the order of the cuts.
+ * <p>A node is isolated at its port on the LAN bridge, and a site at its uplink on the WAN router. Traffic between two nodes on one LAN is dropped by the bridge. Traffic between nodes of different sites is dropped by their gateways, before NAT is applied. All nodes behind a remote NAT share one address. If both nodes are behind NAT, each node is therefore disconnected from the other node's entire site.
  * @param scripts the scripts, keyed by namespace name: {@code wan} or {@code box-SITE}
  */
 record CutRuleset(SortedMap<String, String> scripts) {
@@ -132,7 +124,8 @@ record CutRuleset(SortedMap<String, String> scripts) {
                 put(bridgeForward, siteOne.gatewayName(), rule.formatted(b, a));
                 return;
             }
-            // If only one node is behind NAT, only that node's gateway can identify the pair.
+            // If only one node is behind NAT, add the rules only on that node's gateway. The other
+            // gateway sees the site's shared public address and would block all nodes of that site.
             if (siteOne.nat() || !siteTwo.nat()) {
                 dropBothDirections(siteOne.gatewayName(), one.address(), externalAddress(two));
             }

@@ -15,9 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Emulates the third-party CNI on the lab's cloud nodes, if the Fabric specifies one. It creates
- * the devices, routes, masquerade rules and CNI conflist that Flannel or Calico would create for an
- * IPv4 VXLAN overlay. The masquerade rules follow Flannel, which exempts the least traffic.
+ * Emulates Flannel or Calico on the lab's cloud nodes, if the Fabric specifies one of these CNIs. It creates the devices, routes, masquerade rules and CNI conflist of an IPv4 VXLAN overlay. Flannel's masquerade rules are used for both CNIs, because they apply source NAT to more traffic and so are the harder case.
  */
 record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
 

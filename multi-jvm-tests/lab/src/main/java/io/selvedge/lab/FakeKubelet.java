@@ -16,11 +16,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, it runs the
- * node as a process from the current build, regardless of the pod's image.
- *
- * <p>It connects to the API server with the Node's identity and over the lab's network, so network
- * cuts affect it too. An agent joins the fabric with a service account token bound to its pod.
+ * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, this class runs the node agent as a plain process from the current build, instead of the pod's container image.
+ * <p>It connects to the API server with the Node's identity and over the lab's network, so simulated network partitions affect it too. An agent joins the fabric with a service account token bound to its pod.
  */
 final class FakeKubelet {
     private static final String READY =
@@ -74,8 +71,8 @@ final class FakeKubelet {
      * removed.
      */
     static void start(LabPaths paths, Lab lab) throws IOException {
-        // Unlike a real kubelet, kubectl reads an object before patching it, so it needs read
-        // access.
+        // Grant the nodes read access to status subresources. The fake kubelet updates status with
+        // kubectl, which, unlike a real kubelet, reads an object before patching it.
         lab.runKubectl(
                 "create",
                 "clusterrole",
@@ -123,8 +120,7 @@ final class FakeKubelet {
     }
 
     /**
-     * Watches the node's pods until the request times out. The timeout is needed because a watch
-     * does not detect a network cut.
+     * Watches the node's pods and reconciles each change, until the request times out after ten seconds. Without the timeout, a watch whose connection was broken by a network partition would hang and never be restarted.
      */
     private void watch() throws IOException {
         var watch =

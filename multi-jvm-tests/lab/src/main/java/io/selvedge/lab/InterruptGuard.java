@@ -58,7 +58,8 @@ public final class InterruptGuard implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException shuttingDown) {
-            // The JVM is already shutting down, and the latch has just released the hook.
+            // The hook cannot be removed during JVM shutdown. This is harmless, because countDown()
+            // above has already let the hook finish.
         }
     }
 }

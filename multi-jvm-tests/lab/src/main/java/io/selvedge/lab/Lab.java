@@ -258,7 +258,10 @@ public final class Lab {
         }
     }
 
-    /** Adds a network cut, which stays in effect until it is healed. */
+    /**
+     * Disconnects the nodes or sites of the given cut, until {@link #heal} or {@link #healAll} is called.
+     * @throws LabException if the cut refers to an unknown node or site
+     */
     public void cut(NetworkCut cut) {
         CutRuleset.check(topology, cut);
         var cuts = new TreeSet<>(cuts());
@@ -286,8 +289,7 @@ public final class Lab {
     }
 
     /**
-     * Saves the set of network cuts and then applies it. If the process crashes in between, the
-     * next cut or heal applies the saved set.
+     * Saves the set of simulated network partitions (cuts) to a file and then installs their nftables rules. If the process crashes in between, the next call installs the rules for all saved cuts.
      */
     private void apply(SortedSet<NetworkCut> cuts) {
         try {
@@ -415,8 +417,7 @@ public final class Lab {
     }
 
     /**
-     * Makes the source of the intent unavailable, by killing the API server or by moving the
-     * manifest directory away.
+     * Prevents the authority from reading the manifests, by killing the API server or by renaming the manifest directory.
      */
     public void disableIntentSource() {
         try {
@@ -431,8 +432,7 @@ public final class Lab {
     }
 
     /**
-     * Restores the source of the intent, by restarting the API server or by moving the manifest
-     * directory back. The source is available again within seconds.
+     * Lets the authority read the manifests again after {@link #disableIntentSource}, by restarting the API server or by restoring the manifest directory. Does not wait for the API server, which needs a few seconds to start.
      */
     public void restoreIntentSource() {
         try {

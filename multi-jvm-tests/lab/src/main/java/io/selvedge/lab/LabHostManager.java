@@ -61,8 +61,8 @@ final class LabHostManager {
                         site,
                         "",
                         EdgeManifestEditor.of(location).communitiesOf(name));
-        // Write the fabric before the topology (and the reverse in remove), so that every node in
-        // the topology is always a member of the fabric.
+        // Write the fabric file before the topology file; remove() uses the opposite order. A
+        // concurrent reader then finds every node of the topology in the fabric file too.
         lab.fabric().with(member).write(paths.fabric());
         write(topology);
         progress.print(
@@ -99,8 +99,7 @@ final class LabHostManager {
     }
 
     /**
-     * Describes each connection to or from a node that is not healthy yet. The peers learn of the
-     * node before it starts, so their statuses already list all expected tunnels.
+     * Returns a description of each tunnel to or from the named node that is not healthy yet. No expected tunnel is missed, because the peers receive the new node's configuration before that node starts.
      */
     private static List<String> unhealthyPaths(Lab lab, String name) {
         var unhealthyPaths = new ArrayList<String>();
@@ -155,8 +154,7 @@ final class LabHostManager {
     }
 
     /**
-     * Applies a manifest change without waiting for the nodes, because the affected host does not
-     * exist yet or has already been removed.
+     * Applies a manifest change that adds or removes a host, without waiting for the nodes to apply it. That host is not running at this point, so it could never confirm the change.
      */
     private void change(ManifestChange change) throws IOException, InterruptedException {
         new Rollout(

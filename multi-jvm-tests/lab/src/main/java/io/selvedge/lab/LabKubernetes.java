@@ -93,7 +93,8 @@ final class LabKubernetes {
     void start() throws IOException {
         start(commands.etcd());
         var server = commands.apiServer();
-        server.add("--bind-address=0.0.0.0"); // lab network only, for the kubelets
+        server.add("--bind-address=0.0.0.0"); // The kubelets connect from other lab hosts. The port
+                                              // is reachable only inside the lab's network.
         if (Files.exists(ranges)) {
             server.add("--service-cluster-ip-range=" + Files.readString(ranges));
         }
@@ -101,8 +102,7 @@ final class LabKubernetes {
     }
 
     /**
-     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the
-     * enrollment of all nodes except the authority, so that the agents have to join.
+     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the pre-generated credentials of all nodes except the authority node, so that each agent must join with its service account token.
      */
     void enableOperator(LabPaths paths, Lab lab) throws IOException {
         prepareForKubelets(lab);

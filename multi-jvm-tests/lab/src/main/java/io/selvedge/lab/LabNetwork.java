@@ -53,8 +53,7 @@ final class LabNetwork {
     }
 
     /**
-     * Deletes the veth link of a host. Deleting the namespace is not enough, because the kernel
-     * keeps it for minutes while sockets of killed processes still have data to send.
+     * Deletes the veth link of a lab host explicitly. Deleting the host's network namespace would not remove the link promptly, because sockets with unsent data keep the namespace alive for minutes.
      */
     void detach(LabTopology.Node node) {
         var gateway = paths.netns(topology.siteOf(node).gatewayName()).name();

@@ -26,7 +26,8 @@ public final class LabSession {
     private NodeConfig.IntentMode source = NodeConfig.IntentMode.DIRECTORY;
 
     /**
-     * Creates a session for the named lab that enrolls nodes with the production enrollment code.
+     * Creates a session for the lab with the given name. The lab itself is not created until {@link #up} is called.
+     * @throws LabException if the name is not a valid lab name
      */
     public static LabSession of(String lab, ProgressPrinter progress) {
         return new LabSession(new LabPaths(lab), progress);
@@ -163,7 +164,9 @@ public final class LabSession {
                 .filter(node -> !paths.netns(node).isCurrent());
     }
 
-    /** Gives up this process's ownership of the lab, so that other processes may remove the lab. */
+    /**
+     * Deletes the file that marks this process as the lab's owner. While a running process owns the lab, {@code selvedge lab down} does not remove it.
+     */
     public void release() {
         try {
             Files.deleteIfExists(paths.owner());

@@ -63,8 +63,7 @@ public record LabStatus(
     }
 
     /**
-     * Formats the lab status as text. Counts of rejected messages and dropped packets are shown
-     * only if a node is unhealthy, because some are normal while a fabric starts.
+     * Formats the lab status as a table. The counts of rejected messages and dropped packets are shown only if a node is unhealthy, because a healthy fabric also rejects and drops a few during startup.
      */
     public String table() {
         var table = new Table("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");

@@ -13,8 +13,7 @@ import java.util.Map;
  */
 final class LegacyStatus {
     /**
-     * Maps old JSON fragments to current fragments. The quotes prevent a match inside a message,
-     * where a quote would be escaped.
+     * Maps fragments of an older build's status JSON to their current form. Each fragment includes its quotation marks. It therefore cannot match text inside a JSON string, where quotation marks are escaped.
      */
     private static final Map<String, String> RENAMED =
             Map.of(
@@ -27,8 +26,7 @@ final class LegacyStatus {
     private LegacyStatus() {}
 
     /**
-     * Returns the status with current names. The status of a current build is returned unchanged.
-     *
+     * Replaces outdated field names and values in a node's status JSON with the current ones. The status of a current build is returned unchanged.
      * @param json compact JSON without whitespace between tokens, as nodes send it
      */
     static String translate(String json) {

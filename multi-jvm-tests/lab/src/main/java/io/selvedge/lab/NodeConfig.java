@@ -111,7 +111,8 @@ final class NodeConfig {
                         paths.addressLeases(node),
                         paths.netns(node + "-probe").name(),
                         paths.resolvConf(node),
-                        // Keep lab nodes away from the host's own container runtime.
+                        // Use lab-specific CNI directories and disable runtime discovery, so that
+                        // lab nodes never use the container runtime of the real host.
                         source == IntentMode.KUBELETS
                                 ? ""
                                 : "cni { bin-dir = \"%s\", results-dir = \"%s\" }, services { runtimes = [], kubelets = [] }"

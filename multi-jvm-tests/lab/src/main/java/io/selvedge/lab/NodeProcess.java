@@ -35,9 +35,7 @@ public final class NodeProcess {
             "\"$@\"; while case $? in 3 | 70) ;; *) false ;; esac; do \"$@\"; done";
 
     /**
-     * A shell prefix that emulates the systemd unit's StartupCPUWeight for the first five seconds.
-     * The scheduler shares CPU time between sessions as it does between units (see autogroups in
-     * sched(7)), and ten nice levels give about ten times the weight.
+     * A shell prefix that gives a starting node about ten times its normal CPU share for five seconds, as StartupCPUWeight does in the systemd unit. It sets the nice value of the node's scheduler autogroup to -10 (see sched(7)).
      */
     private static final String STARTUP_CPU_BOOST =
             "(echo -10 >/proc/self/autogroup; sleep 5; echo 0 >/proc/self/autogroup) 2>/dev/null & ";
@@ -136,7 +134,8 @@ public final class NodeProcess {
         try {
             var command =
                     List.of(Files.readString(Path.of("/proc/" + pid + "/cmdline")).split("\0", -1));
-            // Matches the arguments, because the main class differs between builds.
+            // Identify the node JVM by its arguments. The main class cannot be used, because
+            // benchmarks also run older builds in which it has another name.
             int at = Collections.indexOfSubList(command, List.of("node", "--config"));
             return command.getFirst().endsWith("/java")
                     && at > 0
@@ -178,9 +177,7 @@ public final class NodeProcess {
     }
 
     /**
-     * Returns the command line of the node's JVM. It is the same as for an installed node if a
-     * distribution has been built; otherwise it uses the current class path, which is sufficient
-     * for tests.
+     * Returns the command line that starts the node's JVM. If a distribution has been built, this is the command line of an installed node. Otherwise the JVM runs from the current class path.
      */
     private List<String> program() {
         var dist = dist();

@@ -34,8 +34,7 @@ final class OfflineLabEnroller {
     private OfflineLabEnroller() {}
 
     /**
-     * Enrolls all nodes of the manifests, with a fabric prefix that does not overlap the underlay.
-     *
+     * Generates the keys and credentials of all nodes in the manifests. The address range for the overlay (the fabric CIDR) is chosen so that it does not overlap the lab's site and WAN subnets.
      * @throws LabException if the manifests are invalid
      */
     static LabFabric enrol(LabPaths paths, LabTopology topology) {

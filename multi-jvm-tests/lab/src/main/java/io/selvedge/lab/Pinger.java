@@ -52,8 +52,7 @@ public final class Pinger implements AutoCloseable {
     }
 
     /**
-     * Stops all given pingers after one shared grace period, and returns their reports in the same
-     * order.
+     * Stops all given pingers and returns their reports in the same order. Blocks for one second first, so that replies that are still in flight are not counted as lost.
      */
     public static List<PingReport> stop(Collection<Pinger> pingers) {
         var until = pingers.stream().map(Pinger::highestSequence).toList();

@@ -27,15 +27,12 @@ import org.slf4j.MDC;
  */
 public final class Simulation {
     /**
-     * The time limit for records to converge after the faults have stopped. The guarantee is 10 s
-     * and is verified against the 99th percentile of many runs. This limit is higher because a
-     * single run may suffer unusually bad packet loss.
+     * The time limit for all nodes to replicate the same records after the faults have stopped. Selvedge guarantees 10 s at the 99th percentile of many runs. This per-run limit is higher, because a single run may suffer unusually bad packet loss.
      */
     static final long CONVERGE_TIMEOUT_MILLIS = 15_000;
 
     /**
-     * The time limit for records to converge while 20% of packets are still being lost. It is
-     * longer because an IKE handshake needs two successful exchanges.
+     * The time limit for all nodes to replicate the same records while 20% of packets are still being lost. It is twice the normal limit, because packet loss also delays the IKE handshakes for the tunnels over which records are replicated.
      */
     static final long LOSSY_CONVERGE_TIMEOUT_MILLIS = 30_000;
 
@@ -43,32 +40,27 @@ public final class Simulation {
     private static final double HIGH_LOSS_RATE = 0.1;
 
     /**
-     * The time limit for detecting that a driver falsely reported success. It covers one
-     * reconciliation interval.
+     * The time within which a node must detect that a faulty driver reported success without applying a change. The limit exceeds the 30 s interval at which the node rereads the host's actual state.
      */
     static final long DETECTION_TIMEOUT_MILLIS = 45_000;
 
     /**
-     * The time limit for plans to become symmetric, and again for pods to reach each other, after
-     * records have converged.
+     * The time limit for each of two checks that follow record replication: that both ends of every tunnel have matching configurations, and that pods reach each other.
      */
     static final long REACHABLE_TIMEOUT_MILLIS = 60_000;
 
     /**
-     * The time limit for service backends and DNS answers to become correct. It slightly exceeds
-     * the time for which a flapping path may be avoided.
+     * The time limit for service backends and DNS answers to match the running pods. A node temporarily excludes pods behind a flapping path, so this limit slightly exceeds the longest such exclusion.
      */
     static final long SERVICE_TIMEOUT_MILLIS = 80_000;
 
     /**
-     * The time for which no operation may be applied to any host in the steady state. Used in every
-     * tenth run.
+     * The time for which a converged fabric must make no changes to any host before a simulation run passes. Every tenth run uses this period, and the other runs use {@link #SHORT_IDLE_MILLIS}.
      */
     static final long LONG_IDLE_MILLIS = 60_000;
 
     /**
-     * The shorter steady-state period without host operations, used in the other nine out of ten
-     * runs.
+     * The time for which a converged fabric must make no changes to any host before a simulation run passes, in nine out of ten runs.
      */
     static final long SHORT_IDLE_MILLIS = 5_000;
 
@@ -106,9 +98,9 @@ public final class Simulation {
      */
     public static SimulationResult run(Scenario scenario, CodeUnderTest code, int traceLines) {
         var simulation = new Simulation(scenario, code, traceLines);
-        LoggerFactory.getILoggerFactory(); // Initialize logging first, or the MDC entry is lost.
-        // The entry makes LogToStderr drop the logs of simulated
-        // nodes, whose activity is in the trace.
+        LoggerFactory.getILoggerFactory(); // The "simulated" MDC entry below makes LogToStderr drop
+                                           // the logs of simulated nodes. Logging must be
+                                           // initialized first, or the entry is lost.
         try (var _ = MDC.putCloseable("simulated", "true")) {
             return simulation.run();
         } catch (InvariantViolation violation) {
@@ -150,8 +142,9 @@ public final class Simulation {
                         event instanceof ScenarioEvent.DiskFilled full && full.node() == 0)) {
             timeoutMillis +=
                     NodeCore.REPUBLISH_INTERVAL
-                            .toMillis(); // Allow for the retry of records that did not fit on the
-            // authority's full disk.
+                            .toMillis(); // The authority's disk was full, so some records were not
+                                         // stored. Extend the timeout until the authority publishes
+                                         // them again.
         }
         long convergedMillis =
                 await("records converge", timeoutMillis, liveness::checkRecordsConverged);
@@ -209,9 +202,7 @@ public final class Simulation {
     }
 
     /**
-     * Waits for a steady state in which no operations are applied to hosts and pods remain
-     * reachable. The period may restart, because an IKE daemon can still time out an unresponsive
-     * peer and reconnect.
+     * Runs the simulation until the fabric has been idle for a required period, in which no host is modified and all pods stay reachable. Any activity restarts the period instead of failing the run, because an IKE daemon may still be replacing an SA that an earlier fault broke.
      */
     private void awaitSteadyState() {
         long from = world.timeline().now();

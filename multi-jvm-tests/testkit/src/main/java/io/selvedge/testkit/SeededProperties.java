@@ -9,10 +9,7 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * A jqwik hook that gives every property the {@linkplain TestRun#seed seed of the test run}, unless
- * the property declares its own seed. At the default test level, it also reduces each property to a
- * fifth of its tries. jqwik has no setting for either, and loads this hook through the service
- * loader.
+ * A jqwik hook that sets the seed and the number of tries of every property test. A property without its own seed gets the {@linkplain TestRun#seed seed of the test run}. Without {@code --full}, a property runs a fifth of its tries, but at least ten if it declares that many. jqwik loads this hook through the service loader.
  */
 public final class SeededProperties implements AroundPropertyHook {
     private static final int JQWIK_DEFAULT_TRIES = 1_000;

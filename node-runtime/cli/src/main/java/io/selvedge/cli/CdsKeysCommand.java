@@ -23,17 +23,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements the hidden command that generates keys for the two nodes that {@link
- * CdsTrainingCommand} runs. That command runs on an edge's class path, which cannot generate the
- * keys itself.
- *
- * <p>The classes loaded by this run become the class data sharing (CDS) archive of the CLI, so the
- * run also executes common commands.
+ * Implements the hidden build command that generates keys for the two temporary nodes of {@link CdsTrainingCommand}. That command runs on an edge node's class path, which lacks the code to generate the keys.
+ * <p>The build also records the classes that this command loads in the CLI's class data sharing (CDS) archive. The command therefore runs common CLI commands too, so that their classes are archived.
  */
 @Command(
         name = "cds-keys",
         hidden = true,
-        description = "Generate the keys that 'cds-train' needs.",
+        description = "Generate the keys for the temporary nodes that 'cds-train' starts. Used by" + " the build.",
         footer = "  selvedge cds-keys --folder keys")
 final class CdsKeysCommand implements Callable<Integer> {
     @Option(

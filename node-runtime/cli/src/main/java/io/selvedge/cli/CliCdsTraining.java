@@ -18,8 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes
- * in a class data sharing (CDS) archive. The canned responses contain every kind of item.
+ * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes in a class data sharing (CDS) archive. The fake responses cover nodes, tunnels, events and errors, so that all output code is loaded.
  */
 public final class CliCdsTraining {
     private static final String SAMPLE_RESPONSE =
@@ -53,11 +52,8 @@ public final class CliCdsTraining {
     private CliCdsTraining() {}
 
     /**
-     * Runs only the commands that {@link FastPathArgs} handles, with every kind of response. The
-     * only argument is a working directory.
-     *
-     * <p>An AOT cache (JEP 483) loads all of its classes at every start, so it helps only commands
-     * that need most of them.
+     * Runs the {@code status}, {@code explain} and {@code why-not} commands against fake responses, so that the JVM can record an ahead-of-time (AOT) cache (JEP 483). The only argument is a working directory.
+     * <p>Other commands are left out. The JVM loads all classes of an AOT cache at every start, so the cache helps only commands that need most of those classes.
      */
     public static void main(String[] arguments) throws IOException {
         var directory = Path.of(arguments[0]);
@@ -112,7 +108,8 @@ public final class CliCdsTraining {
                             client.read(ByteBuffer.allocate(1_024));
                             client.write(StandardCharsets.UTF_8.encode(answer));
                         } catch (IOException closed) {
-                            // The client reports the failure.
+                            // No handling is needed here, because the client's request fails and
+                            // reports the error.
                         }
                     }
                 });

@@ -18,8 +18,7 @@ public interface CliExtension {
     }
 
     /**
-     * Returns a new mixin for a command that can address a lab.
-     *
+     * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local host).
      * @param name the value of {@code --lab} if the caller has already parsed it, or null
      */
     default LabSelector labSelector(@Nullable String name) {

@@ -33,8 +33,7 @@ final class CloudNodeOptions {
     }
 
     /**
-     * Fails if the target is a lab and this process runs outside the network namespace of the lab's
-     * cloud node. New lab hosts can reach only listeners in that namespace.
+     * Fails if the command targets a lab (a local test fabric) but runs outside the network namespace of the lab's cloud node. Joining lab hosts can connect only to a server in that namespace.
      */
     void requireNodeNetwork() {
         manifests.requireLabNetwork();

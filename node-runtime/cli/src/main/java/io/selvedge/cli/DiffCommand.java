@@ -28,8 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "diff",
         description =
-                "Preview how a manifest change would affect nodes, tunnels and pod"
-                        + " traffic filters.",
+                "Preview which nodes, tunnels and pod firewall rules a manifest" + " change would add or remove.",
         footer = {
             "  selvedge diff communities.yaml",
             "  selvedge diff --delete community/line-1 -o json"

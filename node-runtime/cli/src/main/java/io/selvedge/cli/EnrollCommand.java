@@ -12,8 +12,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "enroll",
         description = {
-            "Create a fabric's root key and authority, and the enrollment"
-                    + " directories of its nodes.",
+            "Create the keys for a new fabric and the credentials that its nodes" + " need to start.",
             "See docs/how-to/enroll-nodes.md for the full procedure."
         },
         footer = {

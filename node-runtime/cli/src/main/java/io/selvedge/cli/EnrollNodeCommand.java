@@ -34,8 +34,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "node",
         description =
-                "Create an enrollment directory for each node, with its keys, grant and"
-                        + " certificate.",
+                "Create an enrollment directory for each node, with its keys," + " certificate and grant (the signed record that admits the node).",
         footer = {
             "To enroll all nodes of a new fabric:",
             "  selvedge enroll node --authority authority --manifests intent --to enrolled",
@@ -80,9 +79,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
             names = "--journal",
             paramLabel = "URL",
             description =
-                    "The authority's journal, as in the setting"
-                            + " selvedge.node.authority.journal (default: a file in the"
-                            + " authority directory).")
+                    "Location of the authority's journal (its event database), as" + " in the setting selvedge.node.authority.journal (default: a" + " file in the authority directory).")
     private @Nullable String journal;
 
     @Option(
@@ -98,8 +95,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "DATA_DIR",
             description =
-                    "The data-dir of the cloud node that runs the authority. Required while"
-                            + " the authority is running.")
+                    "Data directory (data-dir) of the cloud node that runs the" + " authority. Required while the authority is running.")
     private @Nullable Path from;
 
     @Spec private CommandSpec spec = CommandSpec.create();

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "get",
         description = {
-            "List the objects in the manifests, with their source file and status.",
+            "List the objects in the manifests, with their source file and" + " validation status.",
             "The status is accepted, last-good (the object is invalid and its last"
                     + " valid version stays in effect) or rejected."
         },

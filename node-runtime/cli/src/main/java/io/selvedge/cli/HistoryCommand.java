@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "history",
         description = {
-            "Show the event history of a node, tunnel, service or Community, with causes.",
+            "Show the past events of a node, tunnel, service or Community, and the" + " cause of each event.",
             "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday"
                     + " 14:00, 10m (ago)."
         },
@@ -79,7 +79,7 @@ final class HistoryCommand implements Callable<Integer> {
     @Option(
             names = {"-a", "--all"},
             description =
-                    "Also show the authority's internal bookkeeping events for report delivery.")
+                    "Also show internal events that track the delivery of node" + " reports to the authority.")
     private boolean all;
 
     @Option(
@@ -116,8 +116,7 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     /**
-     * Prints new events and returns the highest sequence number, or 0 if there are none. Ignores
-     * request failures, because the user may be watching a failover.
+     * Prints new events and returns their highest sequence number, or 0 if there are none. A failed request also returns 0, so that {@code --follow} keeps polling while the authority fails over.
      */
     private long poll(Map<String, String> query) {
         try {
@@ -179,7 +178,9 @@ final class HistoryCommand implements Callable<Integer> {
                 names.replaceIn(cause(entry.object("cause"))));
     }
 
-    /** Formats a cause as its rule, followed by the records that the rule used in parentheses. */
+    /**
+     * Formats the cause of an event for the table: the rule that triggered the event, followed in parentheses by the records that the rule used.
+     */
     private static String cause(@Nullable JsonView cause) {
         if (cause == null) {
             return "";

@@ -95,9 +95,7 @@ final class InviteCommand implements Callable<Integer> {
     @Option(
             names = "--tokens",
             description =
-                    "Print the join command for edges that use Kubernetes tokens;"
-                            + " it contains no secret. With NAME, also allow these revoked"
-                            + " nodes to join again.")
+                    "Print the command with which edge nodes join using Kubernetes" + " service account tokens. The printed command contains no" + " secret. With NAME, also allow the named revoked nodes to join" + " again.")
     private boolean tokens;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -148,8 +146,8 @@ final class InviteCommand implements Callable<Integer> {
                 }
                 if (listener == null && !names.isEmpty()) {
                     stillPending.retainAll(
-                            names); // Another process is listening, and it waits for the
-                    // other invited nodes.
+                            names); // Another invite process is serving join requests, so wait only
+                                    // for the nodes that this command invited.
                 } else if (!Collections.disjoint(pendingNodes, names)
                         && Collections.disjoint(stillPending, names)
                         && !stillPending.isEmpty()) {

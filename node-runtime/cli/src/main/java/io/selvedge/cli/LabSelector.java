@@ -14,7 +14,9 @@ import picocli.CommandLine.Command;
  */
 @Command
 public class LabSelector {
-    /** Returns whether the command line names a lab. */
+    /**
+     * Returns whether the user selected a lab (a local test fabric) with {@code --lab}.
+     */
     public boolean isGiven() {
         return false;
     }

@@ -45,7 +45,9 @@ final class ManifestsOptions {
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }
 
-    /** Throws if the command addresses a lab from outside the network of its authority node. */
+    /**
+     * Throws if the command targets a lab (a local test fabric) but runs outside the network namespace of the lab's authority node.
+     */
     void requireLabNetwork() {
         if (usesLab()) {
             lab.requireAuthorityNetwork();

@@ -83,8 +83,7 @@ final class MigrateCommand extends CommandGroup {
     @Command(
             description = {
                 "Prepare the cluster so that Selvedge can be installed alongside FabEdge.",
-                "Labels the current FabEdge edges and restricts the FabEdge"
-                        + " operator to them. The operator restarts, but tunnels stay up."
+                "Labels the edge nodes that FabEdge currently manages, and" + " restricts the FabEdge operator to the labeled nodes. The operator" + " restarts, but tunnels stay up."
             },
             footer = "  selvedge migrate prepare")
     int prepare() throws IOException {
@@ -103,7 +102,7 @@ final class MigrateCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Move an edge to Selvedge and wait until its tunnels are healthy.",
+                "Move an edge node from FabEdge to Selvedge and wait until its" + " tunnels are healthy.",
                 "The edge keeps its pod CIDR and its pods. During the move, its"
                         + " pods cannot reach other nodes."
             },

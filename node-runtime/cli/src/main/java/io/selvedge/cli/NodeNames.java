@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Replaces node subjects and UIDs in messages with readable node names. */
+/**
+ * Replaces internal node identifiers ({@code fabric/uid} subjects and bare UIDs) in messages with readable node names.
+ */
 record NodeNames(Map<String, String> bySubject) {
     private static final Pattern WORD = Pattern.compile("[^\\s,;:()|@]+");
 
@@ -31,11 +33,9 @@ record NodeNames(Map<String, String> bySubject) {
     }
 
     /**
-     * Returns a copy that also maps a deleted node that the user named, if exactly one name and one
-     * subject are unknown.
-     *
+     * Returns a copy that can also name a deleted node, which the authority no longer lists. If exactly one requested name and one node identifier have no mapping, they must belong to the same node and are paired.
      * @param requested the node names in the query, two for a tunnel
-     * @param entity the subjects of the same nodes, separated by {@code |}, in any order
+     * @param entity the identifiers (subjects) of the same nodes, separated by {@code |}, in any order
      */
     NodeNames with(Collection<String> requested, String entity) {
         var names = new ArrayList<>(requested);

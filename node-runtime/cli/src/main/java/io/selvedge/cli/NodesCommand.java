@@ -29,8 +29,7 @@ import picocli.CommandLine.Spec;
         name = "nodes",
         description = {
             "List nodes with their enrollment state and keys.",
-            "States: declared (only in the manifests), invited, enrolled (keys"
-                    + " registered, grant pending), granted and revoked."
+            "States: declared (only listed in the manifests), invited (has an" + " invitation), enrolled (keys registered, not yet admitted), granted" + " (admitted to the fabric) and revoked."
         },
         footer = {"Run this on the cloud node that reads the manifests:", "  selvedge nodes"})
 final class NodesCommand implements Callable<Integer> {

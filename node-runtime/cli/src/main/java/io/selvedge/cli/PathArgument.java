@@ -22,7 +22,7 @@ final class PathArgument {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "PATH",
-            description = "Alternative way to give PATH, as with 'selvedge apply -f'.")
+            description = "Manifest file or directory. Same as the PATH argument.")
     private @Nullable Path file;
 
     @Nullable Path get() {

@@ -107,8 +107,7 @@ abstract class PointInTimeCommand implements Callable<Integer> {
     }
 
     /**
-     * Prepares this command to run with arguments that were parsed on the fast path, without
-     * picocli.
+     * Configures this command from arguments that were parsed without picocli to save startup time, and returns the action that runs the command.
      */
     FastPathArgs.Action answer(FastPathArgs question) {
         authority = new AuthorityClient(question);

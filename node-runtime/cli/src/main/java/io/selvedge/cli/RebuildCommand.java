@@ -29,8 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "rebuild",
         description =
-                "Rebuild a lost journal from the signed records stored on nodes. The target"
-                        + " journal must be empty.",
+                "Rebuild the authority's lost journal (its event database) from the" + " signed records stored on nodes. The target journal must be empty.",
         footer = {
             "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node",
             "If the authority's key is also lost:",
@@ -45,15 +44,13 @@ final class RebuildCommand implements Callable<Integer> {
             required = true,
             paramLabel = "DATA_DIR",
             description =
-                    "The data-dir of a node to read records from, preferably a connector."
-                            + " Can be repeated.")
+                    "Data directory (data-dir) of a node to read records from." + " Prefer a connector, because an edge stores only some of the" + " records. Can be repeated.")
     private List<Path> from = List.of();
 
     @Option(
             names = "--whole",
             description =
-                    "Confirm that the --from directories contain all records, even if they"
-                            + " look like those of a single edge.")
+                    "Rebuild even if the records in the --from directories appear" + " to come from a single edge, and so may not cover all nodes.")
     private boolean confirmedComplete;
 
     @Option(

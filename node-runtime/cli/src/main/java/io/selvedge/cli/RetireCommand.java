@@ -27,8 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "retire",
         description =
-                "Revoke a replaced authority key, using the root key. Takes effect"
-                        + " when this node restarts.",
+                "Revoke the old key of the authority after it was replaced, using" + " the root key. Takes effect when this node restarts.",
         footer = {
             "  selvedge authority retire --config /etc/selvedge/node.conf \\",
             "    --root-key /media/usb/root/root.key"
@@ -55,7 +54,7 @@ final class RetireCommand implements Callable<Integer> {
 
     @Option(
             names = "--force",
-            description = "Retire the key even if some nodes have no grant from another authority.")
+            description = "Retire the key even if some nodes were admitted only by this key." + " Those nodes will lose their tunnels.")
     private boolean force;
 
     @Spec private CommandSpec spec = CommandSpec.create();

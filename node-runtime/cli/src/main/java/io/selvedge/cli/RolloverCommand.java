@@ -23,8 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "rollover",
         description = {
-            "Replace the CA for node certificates without downtime, and show which"
-                    + " nodes are pending.",
+            "Replace the CA that signs node certificates, without downtime. Shows" + " which nodes have not completed the current step.",
             "If you stop this command, the authority continues the rollover. Run"
                     + " the command again to see the progress."
         },

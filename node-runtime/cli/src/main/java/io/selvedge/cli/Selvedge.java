@@ -67,7 +67,9 @@ public final class Selvedge {
         NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
     }
 
-    /** Returns the fast-path handler for the arguments, or null if picocli must parse them. */
+    /**
+     * Returns an action that runs the command without starting picocli, which saves startup time. Returns null if picocli must parse the arguments.
+     */
     public static FastPathArgs.@Nullable Action answer(FastPathArgs question) {
         var lab = question.targetOptions().get("--lab");
         if (lab != null && !extension.labSelector(lab).isGiven()) {
@@ -78,7 +80,9 @@ public final class Selvedge {
                 : NodeMain.answer(question, new AuthorityClient(question));
     }
 
-    /** Returns the root command. If {@code args} name a subcommand, it has only that subcommand. */
+    /**
+     * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that subcommand is created, which saves startup time.
+     */
     public static CommandLine commandLine(String... args) {
         var names = new ArrayList<>(COMMAND_NAMES);
         names.addAll(extension.commands().names());

@@ -37,8 +37,7 @@ final class StatusCommand extends PointInTimeCommand {
     private static final int CHECK_TIMEOUT_SECONDS = 5;
 
     /**
-     * The server-side deadline for health checks, in milliseconds. It is shorter than the client
-     * timeout, so that one unresponsive node does not discard the responses of all others.
+     * The query parameter that limits how long the queried node waits for the health results of other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is unresponsive, the client therefore still receives the results of the other nodes.
      */
     private static final Map<String, String> CHECK_DEADLINE = Map.of("within", "4500");
 

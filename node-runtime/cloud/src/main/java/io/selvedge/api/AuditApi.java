@@ -51,8 +51,9 @@ public final class AuditApi {
     private final Function<DiagnosticsRequest, String> diagnostics;
 
     /**
-     * @param liveStatus asked on many threads, as the next
-     * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
+     * Creates the request handler.
+     * @param liveStatus supplies the part of the fabric's status that is not in the journal; must be thread-safe
+     * @param diagnostics answers a diagnostic request with JSON; must be thread-safe, and may block while nodes are queried
      */
     public AuditApi(
             AuditTrail trail,

@@ -8,13 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the fabric's status that the authority knows only for the current moment and does not
- * record in the journal.
- *
+ * The status information that the authority has only in memory. It is not recorded in the journal, so it is unavailable for queries about the past.
  * @param seen the time at which each node last responded, by node name
  * @param problems messages that describe errors in the desired state
- * @param wanted the hash that identifies the authority's current desired state; null on a node that
- *     reads no manifests
+ * @param wanted the hash that identifies the authority's current desired state; null on a node that reads no manifests
  */
 public record LiveStatus(
         Map<String, Instant> seen, List<String> problems, @Nullable String wanted) {

@@ -50,7 +50,9 @@ record RequestUri(String path, Map<String, String> parameters) {
         return new RequestUri(uri.getPath() == null ? "" : uri.getPath(), parameters);
     }
 
-    /** Rejects all other parameters, and returns this URI. */
+    /**
+     * Throws if the request has a query parameter that is not among the given names. Returns this URI otherwise.
+     */
     RequestUri allowOnly(String... names) {
         for (var name : parameters.keySet()) {
             if (!List.of(names).contains(name)) {
@@ -66,7 +68,9 @@ record RequestUri(String path, Map<String, String> parameters) {
         return parameters.get(name);
     }
 
-    /** Returns null if the parameter is absent, and otherwise validates it as a required one. */
+    /**
+     * Returns the value of an optional query parameter, or null if it is absent. Throws if the value is empty or contains control characters.
+     */
     @Nullable String optional(String name) {
         return parameters.containsKey(name) ? required(name) : null;
     }

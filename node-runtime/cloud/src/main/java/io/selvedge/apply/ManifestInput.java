@@ -26,7 +26,9 @@ final class ManifestInput {
 
     private ManifestInput() {}
 
-    /** Reads the manifests as a change that adds them to the given directory. */
+    /**
+     * Reads manifests from a file, a directory or standard input, and returns the change that would add them to the given manifest directory.
+     */
     static ManifestChange of(Path path, DirectorySnapshot directory) throws IOException {
         return isPiped(path)
                 ? piped(
@@ -49,8 +51,7 @@ final class ManifestInput {
     }
 
     /**
-     * Reads manifests from a stream and chooses a file name for them. They replace a file from an
-     * earlier piped input only if they contain all objects of that file.
+     * Reads piped manifests and returns a change that stores them as {@code stdin.yaml} or {@code stdin-N.yaml}. An existing file with such a name is overwritten only if the new manifests declare all of its objects, so that no object is lost.
      */
     static ManifestChange piped(InputStream in, DirectorySnapshot.Whole directory)
             throws IOException {

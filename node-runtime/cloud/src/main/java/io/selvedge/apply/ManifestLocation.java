@@ -64,7 +64,9 @@ public record ManifestLocation(NodeSettings node, AuthorityDirectories directori
         return new ManifestDirectory(directories.intent());
     }
 
-    /** Returns the effective intent, based on the last valid manifests that the authority saved. */
+    /**
+     * Returns the builder of the desired state, initialized with the last valid manifests that the authority saved.
+     */
     EffectiveIntent effectiveIntent() {
         return new EffectiveIntent(directories.lastGood(), caching(HostResolver.system()));
     }

@@ -64,8 +64,9 @@ final class ManifestRemoval {
         for (var file : named.files().keySet()) {
             var text = ManifestText.of(named, file);
             for (var rejection : text.read().rejections()) {
-                // Other API groups use the same kind names: a Knative Service must not delete a
-                // Kubernetes Service.
+                // Abort on an unsupported apiVersion, because other API groups reuse kind names.
+                // Otherwise, listing a Knative Service would delete the Kubernetes Service of the
+                // same name.
                 if (rejection.key().isEmpty() || rejection.error().field().endsWith("apiVersion")) {
                     throw new CommandException(
                             ExitCode.REFUSED, "nothing was deleted: " + rejection.error());

@@ -76,7 +76,7 @@ final class ManifestReplacement {
             return;
         }
         if (lines.size() == read.declarations().size() + read.rejections().size()) {
-            put.remove(file); // an existing file with this name stays unchanged
+            put.remove(file); // all objects went to other files, so do not write this file
         } else {
             var rest = text.without(lines);
             if (!rest.contentExcept(Set.of()).equals(text.contentExcept(moved))) {
@@ -99,9 +99,7 @@ final class ManifestReplacement {
                 || !after.contentExcept(key).equals(before.contentExcept(key))) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    ("cannot replace %s at %s:%d, because it shares a YAML document"
-                                    + " with other objects there or in %s; edit the existing file and"
-                                    + " apply it")
+                    ("cannot replace %s at %s:%d, because it shares a YAML document" + " with other objects, either in that file or in %s; edit the" + " existing file and apply it")
                             .formatted(object.title(), before.file(), line, from.file()));
         }
         put.put(before.file(), after.bytes());

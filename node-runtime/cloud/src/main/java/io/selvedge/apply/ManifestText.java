@@ -77,8 +77,7 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Returns the line of each object by key: its first line, or the line of the error if the
-     * object is invalid. The empty key represents objects that could not be identified.
+     * Maps the key (kind and name) of each object to its line number: the object's first line, or the line of the error if the object is invalid. Objects whose kind or name is unknown have the empty key.
      */
     SortedMap<String, Integer> lines() {
         var read = read();
@@ -93,8 +92,7 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Returns whether this manifest has at least one object, and all its objects can be identified
-     * and have one of the given keys.
+     * Returns whether this file contains only objects with the given keys (kind and name). Returns false if the file has no objects, or has an object whose kind or name is unknown.
      */
     boolean containsOnly(Set<String> allowedKeys) {
         var keys = keys();

@@ -12,9 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Persists the names of the nodes that have not yet confirmed a change. Repeating the command makes
- * no new change, so it uses this list to find the nodes to wait for.
- *
+ * Stores the names of the nodes that have not yet confirmed a manifest change. If a user repeats a command that timed out, the manifests are already written and the command finds no difference. The command then waits for the nodes in this list.
  * @param file the file that stores one node name per line
  */
 record PendingNodes(Path file) {

@@ -27,8 +27,7 @@ public final class Rollout {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /**
-     * The number of consecutive polls that must find all nodes up to date. The first poll may run
-     * before the nodes have received the change.
+     * The number of consecutive polls in which all nodes must be up to date before a rollout is complete. One poll is not enough, because a node that has not received the change yet may still report that it is up to date.
      */
     private static final int REQUIRED_GOOD_POLLS = 2;
 
@@ -236,8 +235,7 @@ public final class Rollout {
     }
 
     /**
-     * Runs a query and returns an empty response if it fails, because the node may just be busy
-     * applying the change.
+     * Queries the cloud node, and returns an empty response if the query fails. The caller then continues to poll, because the node may only be busy applying the change.
      */
     private static JsonView ask(Query query) {
         try {

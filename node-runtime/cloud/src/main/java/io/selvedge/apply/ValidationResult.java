@@ -24,7 +24,7 @@ import java.util.List;
  */
 public record ValidationResult(List<String> errors, String successMessage, List<String> notes) {
     /**
-     * A placeholder address for all host names, because only the authority's host resolves them.
+     * The address to which every DNS host name resolves during offline validation. Real lookups are skipped, because the names only have to resolve on the authority's host.
      */
     private static final IpAddress PLACEHOLDER_ADDRESS = IpAddress.parse("203.0.113.1");
 

@@ -258,8 +258,8 @@ public final class CloudAuthority implements NodeAuthority {
     @Override
     public ReportSink reports() {
         var sink = new EntityReportSink(entities, InstantSource.system());
-        // Reject reports during startup: tunnels may be waiting for the entities' first records,
-        // whereas nodes resend their reports.
+        // Reject node reports during startup, so that the entities can first publish the records
+        // that tunnels need. No report is lost, because nodes resend rejected reports.
         return (node, message) ->
                 controller != null && controller.isStarting()
                         ? CompletableFuture.failedFuture(
@@ -300,7 +300,9 @@ public final class CloudAuthority implements NodeAuthority {
         return controller != null && controller.isStatusWriter();
     }
 
-    /** Delegates to {@link Journal#closedFile}. */
+    /**
+     * Returns the directory of the journal's database file if a failed write has closed that file, or null otherwise. See {@link Journal#closedFile}.
+     */
     public @Nullable Path closedFile() {
         return journal.closedFile();
     }

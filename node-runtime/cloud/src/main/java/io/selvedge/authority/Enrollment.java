@@ -36,8 +36,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Runs the authority once, offline, so that nodes have their records before any node starts. An
- * authority that later starts with the same directories has nothing new to publish.
+ * Runs the authority once, without a running node, to issue the signed records that nodes need for their first start. The results are stored in the journal, so an authority that starts later does not issue them again.
  */
 public final class Enrollment {
     /** The name under which offline enrollment registers as a user of the journal. */

@@ -14,12 +14,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which
- * stores them in the journal.
- *
- * <p>The gateway has already authenticated the reports with the key in the node's trusted grant,
- * which a site authority may have issued. The entity accepts each sequence number once, regardless
- * of the key.
+ * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which stores them in the journal.
+ * <p>This class does not authenticate reports. The gateway has already verified them with the key in the node's grant, which a site authority may have issued. The entity accepts each report sequence number only once, even if the node's key changes.
  */
 public record EntityReportSink(EntityClient entities, InstantSource clock) implements ReportSink {
     @Override

@@ -57,14 +57,12 @@ final class IntentController implements AutoCloseable {
     private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(1);
 
     /**
-     * The longest time that other work is deferred while the first grants are issued. An overloaded
-     * host can take minutes.
+     * The longest time after startup for which node reports and audit projections are deferred, so that the first grants are issued sooner. Issuing the grants can take minutes on an overloaded host.
      */
     private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
     /**
-     * The delay before a retry. It is short, because a failed attempt has already waited for a
-     * timeout and other work depends on this controller.
+     * The delay before a failed reconciliation is retried. It is short, because the failed attempt has already waited for a timeout, and other work is waiting for the reconciliation.
      */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -321,7 +319,7 @@ final class IntentController implements AutoCloseable {
         }
         problems.addAll(registered.problems());
         pendingId = changeIds.idFor(acceptedHash, registered.byNode());
-        // Report before contacting the entities, because they may be slow to respond.
+        // Report the progress before contacting the entities, because they may be slow to respond.
         reportProgress(problems, unfulfilled);
         lossCheck.run();
         unfulfilled =
@@ -380,8 +378,7 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Handles an unreadable source by keeping the last valid intent, also after a restart, so that
-     * nodes can still join and be revoked.
+     * Handles manifests that cannot be read, and returns the problem to report. The last valid desired state stays in effect, and is loaded from disk after a restart, so that nodes can still join and be revoked.
      */
     private SortedSet<String> onUnreadable(String reason) {
         if (intent == null

@@ -21,12 +21,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects data lost from the journal by sending the entities their own records as the node agent
- * stores them.
- *
- * <p>Each check makes the node agent scan all records, so checks become less frequent: before every
- * change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe,
- * except for {@link #onPublished}.
+ * Detects whether the authority's journal has lost data. Sends the authority's entities the copies of their published records that the local node agent stores, so that the entities can recover records that the journal lacks.
+ * <p>Each check makes the node agent scan all records, so checks become less frequent: before every change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe, except for {@link #onPublished}.
  */
 final class JournalLossCheck {
     private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
@@ -48,7 +44,9 @@ final class JournalLossCheck {
         this.authority = authority;
     }
 
-    /** Notes records that the entities have just published, which do not need to be checked. */
+    /**
+     * Marks newly published records as checked, because the entities that just published them cannot have lost them.
+     */
     void onPublished(List<SignedRecord> records) {
         checked.addAll(records);
         noteSettings(records);
@@ -91,7 +89,9 @@ final class JournalLossCheck {
         lastRunNanos = null;
     }
 
-    /** Runs the check if it is due, and blocks until it completes. */
+    /**
+     * Checks the journal for lost records if the check interval has elapsed, and blocks until the check completes.
+     */
     void run()
             throws IntentReconciler.NoReplyException,
                     InterruptedException,

@@ -71,7 +71,8 @@ final class ClusterSearch {
         if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
             return new JoinOtherSeedNodes(Set.of(cluster.selfAddress()));
         }
-        // Join the responding nodes and not the seed nodes that they list, which may all be edges.
+        // Join through the cloud nodes that responded. The seed nodes in their responses are not
+        // used, because those may all be edge nodes.
         var members =
                 responses.stream()
                         .filter(answer -> !answer.getSeedNodes().isEmpty())

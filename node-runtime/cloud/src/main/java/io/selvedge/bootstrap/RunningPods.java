@@ -24,10 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the addresses of the running cloud node pods, using Akka's Kubernetes API discovery.
- *
- * <p>Akka's discovery reads the token and CA only once, so this class recreates it when those files
- * change. Its timeout covers only the response body, so lookups run in the background and callers
- * never wait. Thread-safe.
+ * <p>Akka's discovery reads the token and CA only once, so this class recreates it when those files change. A lookup can also hang, because Akka's timeout covers only the response body. Lookups therefore run in the background, and callers never wait. Thread-safe.
  */
 final class RunningPods {
     private static final Logger LOG = LoggerFactory.getLogger(RunningPods.class);

@@ -20,14 +20,12 @@ record SeedElection(
     static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * Returns whether this node should form the cluster, which requires the lowest address among
-     * the responding nodes.
-     *
-     * <p>Without a responding majority, only the node with the lowest of all known addresses may
-     * form it. Any other node might be partitioned from a majority, which it would then block.
+     * Returns whether this node should form the Akka cluster, which requires the lowest address among the responding cloud nodes.
+     * <p>If no majority of the cloud nodes responds, this node must also have the lowest of all known addresses. Otherwise a node on the minority side of a network partition could take the right to form the cluster, and the majority could not form one.
      */
     boolean isElected(Duration waited) {
-        // A list that does not include this node describes unrelated pods.
+        // Trust the list of running pods only if it includes this node. Otherwise the label
+        // selector has matched unrelated pods.
         var expected = running.contains(self) ? running : known;
         return isLowestOf(responding)
                 && (isLowestOf(known) || 2 * responding.size() > known.size())

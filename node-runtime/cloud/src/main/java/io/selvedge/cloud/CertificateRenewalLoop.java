@@ -21,8 +21,7 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
     /**
-     * Only nodes that responded within this time are contacted, because connecting to an
-     * unreachable node takes long to fail.
+     * The maximum time since a node's last response for which a certificate renewal is still attempted. Other nodes are skipped, because a connection to an unreachable node takes a long time to fail.
      */
     private static final Duration MAX_LAST_SEEN_AGE = Duration.ofSeconds(30);
 
@@ -41,8 +40,8 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
     private void round() {
         var now = Instant.now();
         var seen = host.lastSeen().get();
-        // Only a connector has tunnels to all nodes, so other cloud nodes assume that an unseen
-        // node is reachable.
+        // Only a connector has tunnels to all nodes and so receives responses from all of them. Any
+        // other cloud node assumes that a node is reachable even if it has never responded.
         var defaultLastSeen = host.identity().grant().isConnector() ? Instant.MIN : now;
         try {
             var rejections =

@@ -123,9 +123,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             var key = RecordKeyFile.read(file).key();
             if (!view.isAuthority(key) || view.isRevoked(key)) {
                 throw new IOException(
-                        ("%s contains the key %.8s, which the nodes do not trust as"
-                                        + " an authority key (or not yet): replace it with the key of"
-                                        + " the cloud node that publishes the records")
+                        ("%s contains the key %.8s, which the nodes do not trust as" + " an authority key, at least not yet: replace it with the" + " authority key from the cloud node that publishes the" + " records")
                                 .formatted(file, key));
             }
         }

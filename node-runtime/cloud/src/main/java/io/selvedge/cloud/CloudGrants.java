@@ -16,7 +16,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Looks up the cloud nodes that have a grant in the node's current view. Thread-safe. */
+/**
+ * Looks up the fabric's cloud nodes in the grants (signed membership records) that this node currently trusts. Thread-safe.
+ */
 record CloudGrants(Supplier<View> currentView) {
     SortedSet<String> names() {
         return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));

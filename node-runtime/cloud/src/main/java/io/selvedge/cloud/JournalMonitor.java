@@ -41,7 +41,7 @@ record JournalMonitor(Supplier<@Nullable Path> closedDirectory, Faults faults) i
         }
         if (directory.toFile().getUsableSpace() >= MIN_FREE_BYTES) {
             throw new IllegalStateException(
-                    "the journal in %s was closed after a failed write".formatted(directory));
+                    ("the journal in %s was closed after a failed write, and the" + " node must restart to reopen it").formatted(directory));
         }
         faults.raise(
                 "journal",

@@ -62,14 +62,18 @@ public record ChangeForecast(
     public record NodeChange(Action action, String name, String description) {}
 
     /**
-     * A change to the tunnel between two nodes. A modified tunnel is established again or takes
-     * another path.
+     * The predicted addition, removal or modification of the tunnel between two nodes. A modification means that the tunnel is established again or uses a different path.
+     * @param low the node name that sorts first
+     * @param high the node name that sorts last
      */
     public record TunnelChange(Action action, String low, String high, String reason) {}
 
     /**
-     * A change to the filter rule that allows traffic between two pod CIDRs in both directions. The
-     * CIDRs are in the same order as the nodes.
+     * The predicted addition or removal of a filter pair: the firewall rule that allows traffic between two pod CIDRs in both directions.
+     * @param low the node name that sorts first
+     * @param high the node name that sorts last
+     * @param lowPods the pod CIDR of node {@code low}
+     * @param highPods the pod CIDR of node {@code high}
      */
     public record PairChange(
             Action action,

@@ -18,9 +18,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts the effect of changing the intent. Applies the current and the proposed intent to an
- * in-memory authority, and compares the resulting node plans. Changes that the real fabric has not
- * yet applied for the current intent are therefore not included.
+ * Predicts the effect of changing the fabric's desired state. Applies the current and the proposed desired state to an in-memory authority, and compares the resulting configuration of each node. The live nodes are not consulted, so earlier changes that they have not applied yet do not appear in the result.
  */
 public final class DryRun {
     private DryRun() {}

@@ -39,8 +39,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how the plan of every node differs between two views. Each instance can be used only
- * once.
+ * Computes how the desired configuration (plan) of every node differs between two views, which contain the trusted records before and after a change. Each instance can be used only once.
  */
 final class PlanChanges {
     private final View before;
@@ -107,8 +106,7 @@ final class PlanChanges {
     }
 
     /**
-     * Returns whether the change affects a scope that the node subscribes to. A plan depends only
-     * on those scopes, so most changes affect only a few nodes of a large fabric.
+     * Returns whether any changed record is in a scope (a group of records) that the node subscribes to. A node's configuration depends only on those records, so all other nodes can be skipped.
      */
     private boolean isAffected(Subject node) {
         return changedScopes == null
@@ -120,8 +118,7 @@ final class PlanChanges {
     }
 
     /**
-     * Returns the scopes whose records differ between the views, or null if the change may affect
-     * all scopes.
+     * Returns the scopes (groups of records) that contain a changed record. Returns null if the fabric settings or the trusted authorities changed, which may affect every node.
      */
     private static @Nullable Set<Scope> changedScopes(View before, View after) {
         if (!Objects.equals(before.settings(), after.settings())
@@ -168,8 +165,7 @@ final class PlanChanges {
     }
 
     /**
-     * Formats a record reference with the node name instead of its subject. Omits the version,
-     * which is unknown until the record is published.
+     * Formats a reference to a record for display, with the node's name in place of its internal ID. Omits the record's version, which is unknown until the record is published.
      */
     private String formatRecord(String record) {
         int space = record.indexOf(' ');
@@ -188,8 +184,7 @@ final class PlanChanges {
     }
 
     /**
-     * Compares the filter pairs for the node's own pods. Ignores the additional pairs that a
-     * connector has for relayed traffic.
+     * Collects the changes to the firewall rules that allow traffic from the node's own pod CIDRs. Ignores the additional rules that a connector has for relayed traffic.
      */
     private void comparePairs(
             Subject node,

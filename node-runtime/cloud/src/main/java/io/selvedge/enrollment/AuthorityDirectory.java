@@ -144,7 +144,7 @@ public record AuthorityDirectory(Path path) {
     }
 
     /**
-     * Returns the effective intent, based on the last valid manifests that this authority saved.
+     * Returns the builder of the desired state, initialized with the last valid manifests that this authority saved.
      */
     EffectiveIntent effectiveIntent() {
         return new EffectiveIntent(with(path).lastGood(), HostResolver.system());
@@ -229,8 +229,7 @@ public record AuthorityDirectory(Path path) {
     }
 
     /**
-     * Installs a certificate from this CA in the enrollment directory of a local node, and makes
-     * the node trust this CA instead of a lost one.
+     * Installs a certificate from this CA in the enrollment directory of a local node, and makes the node trust this CA. Used after the fabric's previous CA was lost. Fails while a CA rollover is in progress.
      */
     public void certify(Path enrollmentDir, NodeGrant grant) throws IOException {
         if (new CaRollover(this).step() != CaRollover.Step.NONE) {

@@ -92,8 +92,7 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Moves the new CA to the regular CA files, where backups include it, once it has started to
-     * issue certificates.
+     * Replaces the authority's CA key and certificate files with those of the new CA, so that backups include the new CA. Does nothing until the new CA has started to issue certificates.
      */
     void promoteNewCa() throws IOException {
         var next = unpromotedCa();
@@ -108,8 +107,7 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Returns the new CA if it already issues certificates but may not be completely moved to the
-     * regular CA files. Returns null otherwise.
+     * Returns the new CA if it already issues certificates but is still stored in the {@code rollover} directory. Returns null otherwise.
      */
     @Nullable CertificateAuthority unpromotedCa() throws IOException {
         return has(PREVIOUS_CERTIFICATE) && has(NEXT_CERTIFICATE)
@@ -131,9 +129,7 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Fails unless the authority's CAs match those that a node's enrollment directory trusts.
-     * Distributing a CA that replaced a lost one, or that predates a rollover, would stop nodes
-     * from authenticating each other.
+     * Fails unless the authority's CAs match the CAs that the node with the given enrollment directory trusts. They differ if a lost CA was recreated, or restored from before a rollover. Nodes that received certificates from such a CA could no longer authenticate to the other nodes.
      */
     public void requireTrustedBy(Path enrollmentDir) throws IOException {
         var own = TlsContexts.trusted(TlsStores.in(enrollmentDir));
@@ -148,8 +144,7 @@ public record CaRollover(AuthorityDirectory authority) {
     }
 
     /**
-     * Returns whether a node has not yet completed the step. A node with new keys is treated as a
-     * different node.
+     * Returns whether a node has not yet completed the given step of the CA rollover. Progress is tracked by key, so a node that gets new keys must complete the step again.
      */
     public boolean waitsFor(NodeGrant node, Step step) {
         return step != Step.NONE && !has(markerFile(node, step));

@@ -25,9 +25,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Renews node certificates when their {@link CertificateLifetime} or a {@link CaRollover} requires
- * it. Only renewals that a node has confirmed are stored on disk, and all others are repeated. Not
- * thread-safe; blocks while it waits for nodes.
+ * Renews node certificates when their {@link CertificateLifetime} or a {@link CaRollover} requires it. A new certificate is saved only after the node has confirmed its receipt, so an unconfirmed renewal is retried in a later round. Not thread-safe; blocks while it waits for nodes.
  */
 public final class CertificateRenewer {
     /**
@@ -86,7 +84,8 @@ public final class CertificateRenewer {
             rollover.requireTrustedBy(enrollmentDir);
             caVerified = true;
         }
-        Collections.shuffle(due); // Shuffle, so that unresponsive nodes cannot starve the others.
+        Collections.shuffle(due); // A round renews a limited number of nodes. Shuffle, so that the
+                                  // same unresponsive nodes do not fill every round.
         var rejections =
                 due.isEmpty()
                         ? new TreeMap<String, String>()

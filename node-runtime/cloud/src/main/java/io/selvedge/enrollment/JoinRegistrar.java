@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JoinRegistrar {
     /**
-     * The time for which a token acts as an invitation, so that an interrupted join can be resumed.
+     * The time for which a host can repeat an interrupted join with a Kubernetes token. During this time, the token is stored as the node's invitation.
      */
     private static final Duration TOKEN_RETRY_WINDOW = Duration.ofHours(1);
 
@@ -143,8 +143,7 @@ public final class JoinRegistrar {
     }
 
     /**
-     * Returns the invitation that matches the request's secret. Without the secret, a client cannot
-     * even find out whether the node was invited.
+     * Returns the node's invitation if the request contains its secret, and rejects the request otherwise. A wrong secret and a missing invitation give the same error, so a client cannot find out which nodes were invited.
      */
     private InvitationState invitation(JoinRequest request) throws IOException {
         return invitations
@@ -159,8 +158,7 @@ public final class JoinRegistrar {
     }
 
     /**
-     * Returns the keys in the request after verifying the proof of possession. This check runs
-     * before the invitation is used up.
+     * Returns the public keys in a join request, after verifying that the host owns the private keys. This check runs before the invitation is marked as used, so an invalid request does not consume the invitation.
      */
     private NodeKeys keys(JoinRequest request) throws IOException {
         var authority = enrollment.authority();

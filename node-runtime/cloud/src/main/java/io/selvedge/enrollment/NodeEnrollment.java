@@ -92,8 +92,7 @@ public record NodeEnrollment(
     }
 
     /**
-     * Returns the intent as a running authority sees it. Invalid objects keep their last valid
-     * version, so they do not prevent other nodes from joining.
+     * Returns the desired state that a running authority would use. An invalid manifest object is replaced with its last valid version, so one error does not prevent nodes from joining.
      */
     public Intent effectiveIntent() throws IOException {
         var directory = new ManifestDirectory(manifests);

@@ -53,8 +53,7 @@ public record OfflineAuthority(JournalSettings journal, SortedSet<Cidr> localRou
         } catch (IOException failure) {
             if (failure.getCause() instanceof JournalException cause && cause.isInUse()) {
                 throw new IOException(
-                        "the authority is running and has locked its journal; add"
-                                + " --from with the data-dir of its cloud node",
+                        "the authority is running and has locked its journal; add" + " --from DIR, where DIR is the data directory of the cloud" + " node that runs the authority",
                         failure);
             }
             throw failure;

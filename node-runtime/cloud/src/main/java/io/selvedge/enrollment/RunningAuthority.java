@@ -33,9 +33,7 @@ public record RunningAuthority(Path dataDir, Duration timeout) implements GrantI
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException(
-                        ("the authority did not publish the expected records within"
-                                        + " %d s; check the log of its node to confirm that it reads"
-                                        + " %s and %s, then run the command again")
+                        ("the authority did not publish the expected records within" + " %d s; check in the log of its cloud node that the" + " authority reads the directories %s and %s, then run the" + " command again")
                                 .formatted(
                                         timeout.toSeconds(),
                                         directories.intent(),

@@ -13,10 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a host may join with a Kubernetes token. The token must be bound to the joining
- * edge or cloud agent, and that same Node object must still exist and be part of the intent.
- *
- * @param intentSupplier supplies the intent in effect, or null if there is none yet
+ * Decides whether a host may join with a Kubernetes service account token. The token must be bound to the Node that the host joins as. That Node must still exist with the same UID, be part of the desired state, and be an edge or a cloud agent.
+ * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
 public record TokenAdmission(
         BoundToken.Review review,

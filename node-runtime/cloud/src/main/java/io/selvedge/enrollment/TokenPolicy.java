@@ -16,12 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Determines which tokens may be used to join under one node name.
- *
- * <p>The kubelet of a stolen host can still obtain new tokens. All tokens are therefore rejected
- * while the node has a revoked key that this policy does not list as harmless, which is also the
- * case after the authority directory was rebuilt.
- *
+ * Determines which Kubernetes tokens may be used to join under one node name.
+ * <p>Revoking the key of a stolen host is not enough, because its kubelet can obtain a new token and join again. All tokens are therefore rejected while the node has a revoked key that is not listed as harmless. Rebuilding the authority directory loses this list, so nodes with revoked keys then need approval again.
  * @param notBefore the earliest accepted issue time of a token
  * @param harmless the revoked keys that a token join replaced or that an operator has acknowledged
  */
@@ -58,8 +54,7 @@ record TokenPolicy(Instant notBefore, Set<RecordKey> harmless) {
     }
 
     /**
-     * Returns whether a host may join without operator approval, given the revoked keys of its node
-     * name.
+     * Returns whether a host may join under this node name without operator approval. This requires that every revoked key of the node is listed as harmless.
      */
     boolean admits(Set<RecordKey> revoked) {
         return !equals(DENY_ALL) && harmless.containsAll(revoked);

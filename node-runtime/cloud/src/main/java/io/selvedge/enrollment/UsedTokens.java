@@ -23,8 +23,7 @@ import java.util.stream.Collectors;
  */
 record UsedTokens(String node, List<Use> uses) {
     /**
-     * The maximum number of token joins per node and day. Each join revokes a key, and all nodes
-     * store that revocation permanently.
+     * The maximum number of times per day that a node may join with a token. Joins are limited because each one revokes the node's previous key, and all nodes store that revocation permanently.
      */
     static final int MAX_JOINS_PER_DAY = 5;
 

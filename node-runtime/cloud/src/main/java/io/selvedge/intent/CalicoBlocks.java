@@ -50,8 +50,7 @@ final class CalicoBlocks {
     }
 
     /**
-     * Rejects a new or changed edge whose pod CIDR overlaps an existing Calico block. Any other
-     * overlap between an edge and a block is only reported.
+     * Checks the pod CIDRs of edges against the Calico IPAM blocks. A new or changed edge that overlaps an existing block is rejected. If the block is new or the edge is unchanged, an error is reported but the edge stays in the fabric.
      */
     void checkEdges(CidrOverlapIndex nodes) {
         for (var block : blocks) {
@@ -71,8 +70,7 @@ final class CalicoBlocks {
     }
 
     /**
-     * Reports each Calico block that overlaps a pod pool of the Fabric, for example a block of an
-     * IPPool that was disabled too late.
+     * Reports each Calico IPAM block that overlaps a pod pool of the Fabric. This happens, for example, if Calico allocated the block before its IPPool was disabled.
      */
     void reportPoolOverlaps(OfFabric fabric) {
         for (var pool : fabric.podPools()) {

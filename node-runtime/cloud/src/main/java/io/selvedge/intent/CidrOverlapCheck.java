@@ -105,8 +105,7 @@ final class CidrOverlapCheck {
     }
 
     /**
-     * Handles a cloud node without a pod CIDR. An unchanged node is only reported, not rejected, so
-     * that uninstalling Calico does not remove it from the fabric.
+     * Handles a cloud node that has no pod CIDR. A new or changed node is rejected. For an unchanged node the errors are only reported, because uninstalling Calico removes the node's pod addresses and must not remove the node from the fabric.
      */
     private void checkWithoutPods(OfNode node, List<ManifestError> errors) {
         errors.forEach(

@@ -67,8 +67,7 @@ final class CloudNetworkAssembler {
     }
 
     /**
-     * Returns a node's effective roles. If the cloud uses another CNI, every cloud node runs
-     * Selvedge, so a cloud node is only an agent unless it is labelled to run the authority.
+     * Returns a node's effective roles. If the cloud uses Flannel or Calico, an ordinary cloud node gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every node of such a cloud, and not all of them should host the authority.
      */
     SortedSet<Role> roles(OfNode node) {
         var roles = node.node().roles();
@@ -124,9 +123,7 @@ final class CloudNetworkAssembler {
     }
 
     /**
-     * Returns the cloud's pod ranges under Calico. Whole IPPools are used, because Calico adds and
-     * removes blocks and lends addresses between nodes. The remaining blocks of disabled IPPools
-     * are also included.
+     * Returns the address ranges of cloud pods if the cloud uses Calico. The ranges are whole IPPools instead of per-node blocks, because Calico adds and removes blocks and lets nodes borrow addresses from each other. Blocks that remain from disabled IPPools are also included.
      */
     private SortedSet<Cidr> pools() {
         var pools = new TreeSet<Cidr>();
@@ -161,9 +158,7 @@ final class CloudNetworkAssembler {
                                                 ("the connector uses address %s, which Calico may"
                                                                 + " also assign to a pod")
                                                         .formatted(cluster.value().base()),
-                                                "specify one cluster CIDR that contains all"
-                                                        + " IPPools, or a cluster CIDR that starts before"
-                                                        + " this address")));
+                                                "specify one cluster CIDR that contains all" + " IPPools, or a cluster CIDR whose first address is" + " outside the IPPools")));
     }
 
     private CloudNetwork truncateToFit(
@@ -175,9 +170,7 @@ final class CloudNetworkAssembler {
             objects.report(
                     fabric.location()
                             .error(
-                                    ("the cloud has %d pod prefixes and %d node"
-                                                    + " addresses, which do not fit in the fabric"
-                                                    + " settings, so the last ones are not sent to edges")
+                                    ("the cloud has %d pod prefixes and %d node" + " addresses, which do not fit in the fabric" + " settings record, so some of them are not sent to" + " edges")
                                             .formatted(pods.size(), hosts.size()),
                                     "narrow spec.nodeCIDRs.cloud, and assign adjacent"
                                             + " pod CIDRs to the cloud nodes"));

@@ -113,10 +113,9 @@ public sealed interface Declaration {
     }
 
     /**
-     * The labels and annotations of a Node that matter only if the cloud uses another CNI.
-     *
+     * The labels and annotations of a Node that matter only if the cloud uses Flannel or Calico as its CNI.
      * @param authority whether the node runs the authority instead of being only a cloud agent
-     * @param subnets whether the node's pod CIDRs come from FabEdge's annotation
+     * @param subnets whether the node's pod CIDRs come from the {@code fabedge.io/subnets} annotation
      * @param given the pod CIDRs that Kubernetes assigned, if that annotation overrides them
      * @param tunnels the node's tunnel addresses in the Calico overlay
      */
@@ -126,8 +125,7 @@ public sealed interface Declaration {
     }
 
     /**
-     * The allowed ranges for the host addresses of cloud nodes and of edges. Pods on the other side
-     * of the fabric can reach a host only at an address in these ranges.
+     * The allowed ranges for the host addresses of cloud nodes and of edges. Edge pods can reach a cloud host, and cloud pods can reach an edge host, only at an address in these ranges.
      */
     record NodeCidrs(List<Cidr> cloud, List<Cidr> edges) {
         public static final NodeCidrs NONE = new NodeCidrs(List.of(), List.of());

@@ -28,8 +28,7 @@ public sealed interface DeclaredObjects {
         }
 
         /**
-         * Returns only the Fabric, Node and Community objects, so that an error in another kind of
-         * object cannot remove a node.
+         * Returns a snapshot with only the essential objects: the Fabric, Nodes and Communities. Callers validate these objects separately, because errors in other kinds cannot remove a node from the fabric.
          */
         public Snapshot essential() {
             return new Snapshot(
@@ -38,8 +37,7 @@ public sealed interface DeclaredObjects {
         }
 
         /**
-         * Retains a declaration only if it is essential. A Calico IPPool is retained without its
-         * CIDR, because only the presence of Calico matters.
+         * Returns the declaration if it is a Fabric, Node or Community, and an empty stream for other kinds. As an exception, a Calico IPPool is returned without its CIDR, because validating Nodes depends on whether Calico is installed.
          */
         private static Stream<Declaration> essential(Declaration declaration) {
             return declaration instanceof Declaration.OfPool(var name, var location, _)

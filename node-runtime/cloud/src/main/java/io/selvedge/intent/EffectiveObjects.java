@@ -28,8 +28,7 @@ final class EffectiveObjects {
     private int rejectionCount;
 
     /**
-     * Whether an object that cannot be identified may be missing. If so, unresolved references are
-     * not reported, because they may point to that object.
+     * Whether some declared objects may be missing, because a file failed to parse or an object was declared twice. If so, references to unknown objects are not reported, because they may point to a missing object.
      */
     private boolean incomplete;
 
@@ -112,8 +111,7 @@ final class EffectiveObjects {
     }
 
     /**
-     * Returns the effective declarations of one kind. Unchanged declarations come first, so that
-     * the changed declaration is the one rejected in a conflict.
+     * Returns the declarations of one kind that are in effect, with the unchanged ones first. Conflict checks reject the later of two declarations, so this order makes them reject the one that changed.
      */
     <T extends Declaration> List<T> all(Class<T> kind) {
         var all =

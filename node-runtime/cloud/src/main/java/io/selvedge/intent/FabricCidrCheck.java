@@ -95,8 +95,7 @@ record FabricCidrCheck(OfFabric fabric) {
                                             cidr.value()
                                                     + " is outside the Fabric's podPools, and Calico"
                                                     + " manages all other pod addresses",
-                                            "remove the annotation so that the edge gets a pod"
-                                                    + " CIDR from a pod pool"))
+                                            "remove the fabedge.io/subnets annotation so that" + " the edge gets a pod CIDR from a pod pool"))
                     .toList();
         }
         return podCidrs.stream()

@@ -37,8 +37,7 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
     }
 
     /**
-     * Adds an error for each range of another cluster, Kubernetes or Calico that overlaps a fabric
-     * CIDR that the authority chose automatically.
+     * Adds an error for each address range that overlaps the fabric CIDR, if the authority chose that CIDR automatically. Checks the ranges of other clusters, Kubernetes ServiceCIDRs and Calico IPPools.
      */
     public IntentResult check(IntentResult result) {
         if (fabricCidr != null

@@ -160,8 +160,7 @@ public final class IntentAssembler {
     }
 
     /**
-     * Rejects the change that made a connector unusable: a changed Fabric if there is one,
-     * otherwise the deletion or change of the connector's Node.
+     * Validates a connector that the Fabric lists. If the connector is unusable, falls back to the last valid Fabric. If the Fabric has not changed, falls back to the last valid version of the connector's deleted or changed Node.
      */
     private void checkConnector(OfFabric fabric, Connector connector) {
         var error = connectorError(connector);

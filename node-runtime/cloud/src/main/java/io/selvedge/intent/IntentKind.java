@@ -73,7 +73,9 @@ public enum IntentKind implements ApiKind {
         return group.equals(CALICO) || this == SERVICE_CIDR;
     }
 
-    /** Returns whether the fabric cannot proceed without permission to read this kind. */
+    /**
+     * Returns whether this kind is required to build the desired state, so that missing permission to read it is a fatal error. This is true for Fabric, Node and Community.
+     */
     public boolean isEssential() {
         return this == FABRIC || this == NODE || this == COMMUNITY;
     }

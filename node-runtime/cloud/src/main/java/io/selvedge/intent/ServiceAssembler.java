@@ -106,8 +106,7 @@ final class ServiceAssembler {
     }
 
     /**
-     * Returns the target ports of a slice that differ from the service's defaults. Kubernetes puts
-     * pods that lack a named port in a slice without that port, which is mapped to 0.
+     * Returns the target ports of an EndpointSlice that differ from the service's defaults, by port name. A port that the slice does not list is mapped to 0, which means that the slice's pods do not serve it.
      */
     private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
         var others = new TreeMap<String, Integer>();
@@ -121,8 +120,7 @@ final class ServiceAssembler {
     }
 
     /**
-     * Adds target port overrides and topology hints to a pod. The hints are derived here because,
-     * with a directory of manifests, no Kubernetes controller sets them.
+     * Adds target port overrides and topology hints to a pod. The EndpointSlice controller normally sets the hints, but no such controller runs when the manifests come from a directory.
      */
     private Pod withTraits(
             Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {

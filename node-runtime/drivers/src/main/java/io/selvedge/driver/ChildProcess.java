@@ -69,8 +69,7 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Kills the program if a signal such as SIGSTOP has suspended it. A suspended monitor prints
-     * nothing, which cannot be distinguished from having nothing to report.
+     * Kills the program if a signal such as SIGSTOP has suspended it, so that the reader sees the end of the output and can restart the program. Otherwise the reader could not distinguish a suspended program from a program that has nothing to print.
      */
     public void killIfSuspended() {
         try {

@@ -8,11 +8,8 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Detects whether the host's CPUs are overloaded, so that low-priority work can be delayed in favor
- * of urgent work. Thread-safe.
- *
- * <p>Uses both pressure stall information (PSI) and the run queue length, because PSI also counts
- * tasks that are throttled by their own CPU limit while processors are idle.
+ * Detects whether the host's CPUs are overloaded, so that low-priority work can be delayed in favor of urgent work. Thread-safe.
+ * <p>The host is considered overloaded only if pressure stall information (PSI) is high and the run queue is long. PSI alone is not sufficient, because it also rises when tasks are throttled by their own CPU limit while processors are idle.
  */
 public final class CpuPressure {
     /**

@@ -27,8 +27,7 @@ public interface IpsecBackend extends Driver<IpsecResource> {
     void initiate(IpsecResource.Connection connection) throws IOException;
 
     /**
-     * Initiates the transit CHILD_SA of a connection within its existing IKE SA, and returns
-     * immediately.
+     * Initiates a connection's second CHILD_SA, which is for relayed (transit) traffic, within the existing IKE SA. Returns immediately.
      */
     void initiateTransit(IpsecResource.Connection connection) throws IOException;
 

@@ -40,7 +40,9 @@ public interface ServiceTable extends AutoCloseable {
     /** Removes all Service rules from the host. */
     int remove() throws IOException;
 
-    /** Returns true only if no other program can have modified the Service rules. */
+    /**
+     * Returns true if it is certain that no other program has modified the Service rules since this object last synchronized them. False means only that they may have been modified.
+     */
     boolean isUntouched() throws IOException;
 
     /**

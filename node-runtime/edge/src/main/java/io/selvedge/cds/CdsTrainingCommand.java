@@ -139,7 +139,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                 granted.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
                 authority.answer("GET /v1/status");
             }
-            // A node loads most of these classes within its first minute.
+            // Preload these classes, because a real node loads most of them within its first
+            // minute.
             ClassPreloader.loadJarsOf(
                     Node.class, CommandRunner.class, View.class, ViciClient.class, DnsServer.class);
             resolve(port);
@@ -189,7 +190,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      */
     private void exerciseReplication() throws IOException {
         var keys = RecordKeys.generate(random);
-        var self = new Subject("cds-train", "edge");
+        var self = new Subject("train", "edge");
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
         var record = signer.sign(self, new Scope.Fabric(), new Version(0, 1), endpoint);
@@ -210,7 +211,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      * upstream.
      */
     private void resolve(int port) throws IOException {
-        var self = new Subject("cds-train", "edge");
+        var self = new Subject("train", "edge");
         var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
         var facts =
                 new ServiceFacts(

@@ -54,8 +54,7 @@ public final class ClassPreloader {
     }
 
     /**
-     * Links all lambdas of a class. CDS archives a lambda only if it was created, once per call
-     * site, while its outermost class was linked.
+     * Links all lambdas of a class, so that the class data sharing (CDS) archive includes them. CDS archives a lambda only if its call site has been linked. The outermost enclosing class must be linked too.
      */
     private static void linkLambdas(Class<?> type) throws Throwable {
         var _ = type.getNestHost().getDeclaredConstructors();

@@ -22,7 +22,9 @@ import java.time.InstantSource;
  * @param clock this host's clock
  */
 public record InvitationJoin(Invitation invitation, Path directory, InstantSource clock) {
-    /** The name of the marker file that records for which invitation the keys were generated. */
+    /**
+     * The name of the file that stores a hash of the invitation's secret. The file shows whether the existing keys were generated for the same invitation.
+     */
     private static final String MARKER_FILE = "invitation";
 
     private static final int MARKER_SIZE_MAX = 1_024;
@@ -91,8 +93,7 @@ public record InvitationJoin(Invitation invitation, Path directory, InstantSourc
     }
 
     /**
-     * Confirms the join, so that the inviting command can stop waiting. If the confirmation is
-     * lost, the invitation expires by itself.
+     * Confirms the join to the cloud node, so that {@code selvedge invite} can stop waiting. If the confirmation is lost, that command waits until the invitation expires.
      */
     private static void confirm(JoinClient client, JoinRequest request) {
         try {

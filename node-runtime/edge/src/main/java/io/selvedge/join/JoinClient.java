@@ -32,14 +32,15 @@ public final class JoinClient implements AutoCloseable {
     public static final String BY_TOKEN = "/v1/join-by-token";
 
     /**
-     * The HTTP header with the fingerprint of the CA that the host expects. It prevents an
-     * invitation from being used up for a response that the host would reject.
+     * The HTTP header with the fingerprint of the CA that the joining host expects. The server can then detect a CA mismatch before it uses up the one-time invitation.
      */
     public static final String CA_HEADER = "Selvedge-Ca";
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The response timeout, which is longer than the authority needs to issue a grant. */
+    /**
+     * The timeout for the response to a join request. It is longer than the authority needs to admit the node.
+     */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
 
     private static final int OK = 200;

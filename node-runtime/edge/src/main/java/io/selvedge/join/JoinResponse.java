@@ -62,8 +62,8 @@ public record JoinResponse(
     }
 
     /**
-     * Checks that the certificate is already valid according to this host's clock. With a clock
-     * that is days slow, all of the node's reports would be dated before it joined.
+     * Checks that the new certificate is already valid according to this host's clock. The check catches a clock that is days slow, which would give the node's reports timestamps from before it joined.
+     * @throws IOException if the certificate's validity period starts after {@code now}
      */
     void requireValidAt(Instant now) throws IOException {
         var start = certificate.getNotBefore().toInstant();

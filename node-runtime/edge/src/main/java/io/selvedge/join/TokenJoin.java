@@ -48,8 +48,7 @@ public record TokenJoin(JoinEndpoint endpoint, Path tokenFile, Path directory) {
     }
 
     /**
-     * Returns whether the enrollment belongs to an earlier Node with the same name. An enrollment
-     * that was not created with a token has no UID, and is assigned to the current Node.
+     * Returns whether this host was enrolled for a Kubernetes Node that has since been deleted and recreated with the same name, by comparing Node UIDs. If the enrollment has no stored UID, the given UID is stored and the result is false.
      */
     private boolean isForDeletedNode(String name, String uid) throws IOException {
         var enrolledName = Identity.load(directory).grant().name();
@@ -93,8 +92,7 @@ public record TokenJoin(JoinEndpoint endpoint, Path tokenFile, Path directory) {
     }
 
     /**
-     * Returns a claim about the Node from the token, without verifying the token. The authority
-     * verifies it with the Kubernetes API.
+     * Reads the name or UID of the Kubernetes Node from the JWT claims of a service account token. The token is not verified here; the authority verifies it with the Kubernetes API.
      */
     private String claim(String token, String name) throws IOException {
         var parts = token.split("\\.", -1);

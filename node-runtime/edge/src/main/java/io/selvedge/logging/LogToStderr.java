@@ -58,8 +58,8 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
         // Fabric8 logs every closed watch as an error. Selvedge's Kubernetes code logs the real
         // failures itself.
         context.getLogger("io.fabric8").setLevel(Level.OFF);
-        // These log twice per second for each unreachable cloud node. Selvedge's own discovery logs
-        // only when reachability changes.
+        // These Akka loggers write two lines per second for each unreachable cloud node. Selvedge's
+        // own discovery logs only when reachability changes.
         context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
         context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;

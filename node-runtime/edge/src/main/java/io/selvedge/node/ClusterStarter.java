@@ -125,9 +125,7 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Returns the current peer paths. They are marked incomplete while more peers are expected,
-     * that is, while records are out of sync with gossip neighbors or a Community has members whose
-     * grants are unknown.
+     * Returns the current paths to this node's peers, and whether the set of peers is final. More peers may still appear while the node's records differ from those of its gossip neighbors, or while it lacks the records of some Community members.
      */
     private StatusRegistry.Paths paths() {
         var view = currentView();
@@ -142,7 +140,9 @@ final class ClusterStarter implements AutoCloseable {
                 paths.peers(), paths.complete() && known && statusRegistry.replication().inSync());
     }
 
-    /** Returns the current view. Must not be called before the first {@link #update}. */
+    /**
+     * Returns the current view, which is the trusted state derived from the node's records. Must not be called before the first {@link #update}.
+     */
     private View currentView() {
         return Objects.requireNonNull(latest);
     }
@@ -223,8 +223,7 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Applies a new view, and starts the Akka cluster in the background on the first call. Never
-     * waits for the journal.
+     * Applies a new view (the trusted state derived from the node's records) by updating the Akka seed nodes. The first call starts the Akka cluster member in the background. Never waits for the authority's journal.
      */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
         latest = view;

@@ -97,10 +97,8 @@ record IkeDaemons(
     }
 
     /**
-     * Returns one reconcile stage per worker daemon.
-     *
-     * @param onReconnect called when a worker responds again, in which case it may have lost its
-     *     configuration
+     * Returns one reconcile stage for each of a connector's worker IKE daemons.
+     * @param onReconnect called when a worker responds again, in which case it may have lost its configuration
      */
     List<ReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
         return workers.entrySet().stream()

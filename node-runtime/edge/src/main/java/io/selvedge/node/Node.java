@@ -66,8 +66,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
     private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
     /**
-     * The longer hang timeout for an overloaded host, on which a restarted process would wait for
-     * the CPU as well.
+     * The time without a heartbeat after which a component is considered hung while the host is overloaded. The timeout is longer than usual because a restart would not help: the new process would also wait for the CPU.
      */
     private static final Duration HUNG_AFTER_OVERLOADED = Duration.ofMinutes(5);
 
@@ -162,8 +161,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 new ClusterStarter(
                         settings, identity, statusRegistry, PRESSURE::isHigh, pods::send);
         if (!identity.grant()
-                .isConnector()) { // a connector would duplicate the flight records of thousands of
-            // edge nodes
+                .isConnector()) { // connectors write no tunnel failure logs, which would duplicate
+                                  // those of thousands of edge nodes
             var flights =
                     new FlightRecordWriter(
                             identity.grant().name(),

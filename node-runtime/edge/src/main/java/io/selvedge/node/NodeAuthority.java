@@ -40,8 +40,7 @@ public interface NodeAuthority extends AutoCloseable {
     String answer(String line);
 
     /**
-     * Returns the reason why a name that the authority knows is not currently a node. Returns empty
-     * for any other name.
+     * Returns the reason why the named node is not currently part of the fabric, for use in a "not found" error. Returns empty if the node is part of the fabric or the authority does not know the name.
      */
     Optional<String> absenceReason(String name);
 
@@ -72,13 +71,9 @@ public interface NodeAuthority extends AutoCloseable {
     @FunctionalInterface
     interface IntentListener {
         /**
-         * Called before a desired state is sent to the entities, and whenever one of the two IDs
-         * changes.
-         *
-         * @param pendingId the ID of the desired state that is being sent to the entities, or null
-         *     if none has been sent yet
-         * @param deliveredId the ID of the last desired state that the entities have received
-         *     completely, or null if there is none yet
+         * Called before a new desired state is sent to the authority's entity actors, and whenever {@code pendingId} or {@code deliveredId} changes.
+         * @param pendingId the ID of the desired state that is being sent to the entities, or null if none has been sent yet
+         * @param deliveredId the ID of the last desired state that the entities have received completely, or null if there is none yet
          */
         void onIntentChanged(@Nullable String pendingId, @Nullable String deliveredId);
     }

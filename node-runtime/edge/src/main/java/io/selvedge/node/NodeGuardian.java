@@ -91,8 +91,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         void onPlanFailure(@Nullable RuntimeException cause);
 
         /**
-         * Called with the prefixes of the host's own networks that overlap the fabric's, each
-         * mapped to the fabric prefix.
+         * Called with the host's own network prefixes that overlap the fabric's address ranges. Each host prefix is mapped to the fabric prefix that it overlaps.
          */
         void onOverlap(SortedMap<Cidr, Cidr> prefixes);
 
@@ -103,7 +102,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         void report(List<Report> reports);
 
         /**
-         * Called once the host has the node's fabric address, and then on every change of the view.
+         * Starts or updates the node's Akka cluster member. Called once the node's fabric address is assigned to the host, and then whenever the view (the trusted state from the records) changes.
          */
         void cluster(View view, ActorRef<Message> guardian);
     }
@@ -191,8 +190,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     /**
-     * Updates the change latency tracker. A finished reconcile pass is recorded before a new plan,
-     * because no pass has started with the new plan yet.
+     * Updates the tracker that measures how long changes take to apply. If one event both finishes a reconcile pass and produces a new plan, the pass is recorded first, because it applied the previous plan.
      */
     @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
     // changes

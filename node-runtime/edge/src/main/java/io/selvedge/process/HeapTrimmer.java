@@ -11,14 +11,15 @@ package io.selvedge.process;
  * outage. Not thread-safe.
  */
 public final class HeapTrimmer {
-    /** A small heap's size is checked on every n-th call of {@link #trimIfGrown}. */
+    /**
+     * The number of calls of {@link #trimIfGrown} between two checks of the heap size on an edge node.
+     */
     private static final int CHECK_EVERY = 10;
 
     private static final long GROWTH_MIN = 2 << 20;
 
     /**
-     * The maximum heap size, in bytes, below which a heap is treated as an edge node's. Cloud nodes
-     * are collected less often, because they need their heap and their pauses are longer.
+     * The heap limit ({@code -Xmx}) in bytes below which the process is assumed to be an edge node. Larger heaps belong to cloud nodes and are collected less often, because their collection pauses are longer.
      */
     private static final long SMALL_HEAP_MAX = 192 << 20;
 

@@ -50,8 +50,7 @@ record DirectPathStep() implements DemoStep {
     }
 
     /**
-     * Verifies that the reply TTL changed on every flow that should now be direct. This confirms
-     * the path change independently of the status that the nodes report.
+     * Verifies that the TTL of the ping replies changed on every flow that should have moved to a direct tunnel. Bypassing the relay removes one hop, so the TTL confirms the new path independently of the nodes' status.
      */
     private static void requireTtlChange(DemoContext context, List<PingReport> reports) {
         Set<String> direct = new HashSet<>();

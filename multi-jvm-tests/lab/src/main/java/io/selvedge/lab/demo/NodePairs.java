@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Selects the pairs of nodes that the demo tests, based on the intent and on the nodes' sites. */
+/**
+ * Selects the pairs of nodes between which the demo tests connectivity, based on the nodes' Communities and sites.
+ */
 record NodePairs(LabTopology topology, LabFabric fabric) {
 
     /** Two nodes, in the order in which the Lab document lists them. */

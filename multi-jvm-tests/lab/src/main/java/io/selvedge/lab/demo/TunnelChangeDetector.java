@@ -14,11 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Detects changes to the tunnels between given node pairs, checking both ends. The SA ids and
- * routes must keep their initial values, and no IPsec operation may affect these tunnels.
- *
- * <p>If a tunnel reports its own operation count, that count is used. Otherwise the IPsec driver's
- * total is used, and the cause of each change must name a peer outside the watched pairs.
+ * Detects whether the tunnels between given node pairs change during a demo step, checking both ends. Their SA ids and routes must stay the same, and the IPsec driver must not modify them.
+ * <p>If a node reports an operation count per tunnel, that count must not increase. Otherwise the node's total IPsec operation count is checked, and it may increase only because of peers outside the given pairs.
  */
 final class TunnelChangeDetector {
     private final Lab lab;
@@ -57,8 +54,7 @@ final class TunnelChangeDetector {
     }
 
     /**
-     * Checks one tunnel for changes, and returns whether the tunnel reports its own operation
-     * count.
+     * Records a violation if the path, the SA ids or the operation count of one tunnel has changed since the first poll. Returns whether the node reports an operation count for this tunnel.
      */
     private boolean checkTunnel(NodeStatusReply status, String node, String other) {
         var tunnel = status.tunnel(other);

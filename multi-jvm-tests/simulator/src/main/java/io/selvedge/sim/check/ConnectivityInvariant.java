@@ -9,10 +9,7 @@ import io.selvedge.sim.world.PacketVerdict;
 import io.selvedge.sim.world.SimWorld;
 
 /**
- * Checks that configuration changes never interrupt pod connectivity in a scenario without faults.
- * Once pods have reached each other, they must do so after every event for as long as the desired
- * state allows it. The only exception is the moment when the responder has installed an SA and the
- * initiator has not.
+ * Checks that configuration changes never interrupt pod connectivity in a scenario without faults. Once two pods can communicate, they must stay connected for as long as the desired state allows it. A brief loss is tolerated during an IKE handshake, when only the responder has installed the new SA.
  */
 final class ConnectivityInvariant {
     /**

@@ -25,9 +25,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the DNS answers of simulated nodes: against each node's own state after every change, and
- * against the pods that actually run after faults have stopped. Each service is queried both as it
- * is defined and as if it were headless.
+ * Checks the DNS answers of simulated nodes. After every change, a node's answers must agree with what that node knows about the pods. After faults have stopped, the answers must match the pods that actually run. Each service is checked both as a ClusterIP service and as a headless service.
  */
 public final class DnsChecks {
     private static final ZoneSettings SETTINGS =

@@ -32,8 +32,7 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that every false success report of a driver has been detected. Until then, the report
-     * counts as an ongoing fault. Returns the problem, or null if there is none.
+     * Checks that each node has noticed when one of its drivers reported success without applying a change (an injected fault). Returns a description of the first undetected case, or null if there is none.
      */
     public @Nullable String checkDrivers() {
         for (var node : world.declaredNodes()) {
@@ -47,8 +46,7 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that all nodes that replicate a scope store the same records for that scope. Returns
-     * the problem, or null if there is none.
+     * Checks that replication has converged: all nodes that subscribe to a scope (a group of records) store the same records for it. Returns a description of the first difference, or null if there is none.
      */
     public @Nullable String checkRecordsConverged() {
         var replicas = new TreeMap<Scope, SimNode>();
@@ -61,8 +59,9 @@ public final class LivenessConditions {
             var subscribed = replica.view().subscriptions(node.subject());
             scopes.addAll(subscribed.all() ? replicas.keySet() : subscribed.scopes());
             if (!subscribed.all() && !world.signatures().isHonest(node.signer().key())) {
-                // A hostile node retains its own unauthorized records, even in scopes that its
-                // grant does not let it replicate.
+                // Compare only the scopes (groups of records) to which a hostile node subscribes.
+                // It may also store its own unauthorized records in other scopes, and those never
+                // converge.
                 scopes.retainAll(subscribed.scopes());
             }
             for (var scope : scopes) {
@@ -82,8 +81,7 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that each node's endpoint record is trusted by the node itself and by all nodes that
-     * replicate its scope. Returns the problem, or null if there is none.
+     * Checks that each node's endpoint record, which lists its IKE addresses, has been accepted by the node itself and by all nodes that replicate it. Returns the problem, or null if there is none.
      */
     public @Nullable String checkEndpointsTrusted() {
         for (var node : world.declaredNodes()) {
@@ -119,8 +117,7 @@ public final class LivenessConditions {
     }
 
     /**
-     * Returns a node's records in a scope that were written by honest writers. Records of hostile
-     * writers are excluded, because quotas may leave a different subset on each node.
+     * Returns the records that a node stores in a scope, except those signed by hostile nodes. A hostile node may exceed its storage quota, and each node may then store a different subset of its records.
      */
     private Map<Slot, Set<String>> honestRecords(SimNode node, Scope scope) {
         var honestRecords = new TreeMap<Slot, Set<String>>();
@@ -135,8 +132,7 @@ public final class LivenessConditions {
     }
 
     /**
-     * Checks that every node has applied its plan, and that both ends of each tunnel plan matching
-     * connections. Returns the problem, or null if there is none.
+     * Checks that every node has applied its plan (its desired host configuration), and that the two ends of each tunnel have matching keys and traffic selectors. Returns the problem, or null if there is none.
      */
     public @Nullable String checkPlansSymmetric() {
         var plans = new ArrayList<Plan>();

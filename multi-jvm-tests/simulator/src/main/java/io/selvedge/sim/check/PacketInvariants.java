@@ -86,8 +86,7 @@ final class PacketInvariants {
     }
 
     /**
-     * Checks that a host with a pod network also has the unreachable routes and the packet filter
-     * that make it fail closed.
+     * Checks that a host with a pod network fails closed: it must have the unreachable routes and the packet filter that block pod traffic when no tunnel exists.
      */
     private void checkFailsClosed(SimNode node) {
         var host = node.host();

@@ -80,7 +80,9 @@ final class PolicyOracle {
         return new Policy(pairs, revoked, grants);
     }
 
-    /** Returns the authority's records, except those in slots that contain conflicting records. */
+    /**
+     * Returns the stored records that the authority has signed. If several conflicting records have the same record identifier (slot), all of them are omitted.
+     */
     private List<DecodedRecord> authorityRecords(RecordSet stored) {
         var bySlot = new HashMap<Object, List<SignedRecord>>();
         for (var record : stored.records()) {

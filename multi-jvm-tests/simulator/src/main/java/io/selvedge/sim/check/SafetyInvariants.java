@@ -47,14 +47,15 @@ public final class SafetyInvariants implements InvariantObserver {
 
     /** The state that the invariant checks track for one simulated node. */
     private static final class TrackedNode {
-        /** The highest version of each record slot that the node has ever stored on disk. */
+        /**
+         * The highest version of each record that the node has ever stored on disk, keyed by the record's identifier (slot).
+         */
         private final Map<Slot, Version> versions = new HashMap<>();
 
         private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
 
         /**
-         * The pod CIDR pairs that the node may currently forward. A pair that is no longer
-         * authorized is removed only after the node has applied its latest plan.
+         * The pairs of pod CIDRs between which the node may currently forward packets. A pair whose authorization was withdrawn stays in the set until the node has applied the resulting configuration.
          */
         private final Set<Pair> allowed = new HashSet<>();
 
@@ -123,8 +124,7 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Stops tracking records before the node deletes them, because the deletion may take effect
-     * even if the disk reports a failure.
+     * Stops checking the versions of records that the node is about to delete. This must happen before the deletion, because the records may be gone even if the disk reports an error.
      */
     @Override
     public void beforeDelete(SimNode node, List<SignedRecord> records) {
@@ -132,8 +132,7 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Checks that a node sends only records that it has stored. Otherwise the node could contradict
-     * itself after a crash.
+     * Checks that a node writes each record to disk before sending it. Otherwise a crash could lose a record that peers already have, and the node could then sign different content with the same version.
      */
     @Override
     public void beforeSend(SimNode node, Bytes datagram) {
@@ -198,8 +197,7 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Checks that every record from which a plan entry is derived was signed by an authorized
-     * writer.
+     * Checks that an entry in a node's plan (its desired host configuration) is derived only from records whose signers were authorized to write them.
      */
     private void checkReason(SimNode node, Reason reason, Object resource) {
         for (var record : reason.records()) {
@@ -244,8 +242,7 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Checks that no IKE SA with a revoked peer remains after the node has reconciled the paths of
-     * its latest plan.
+     * Checks that a node has no usable IKE SA with a revoked peer once it has applied its latest configuration and updated its tunnels.
      */
     @Override
     public void onPathsReconciled(SimNode node, Plan pathPlan) {
@@ -340,9 +337,7 @@ public final class SafetyInvariants implements InvariantObserver {
     }
 
     /**
-     * Returns whether a node may forward packets between a pair of pod CIDRs. A node is exempt
-     * while its filter driver has falsely reported success, because the node cannot know which
-     * rules are installed.
+     * Returns whether a node may forward packets between a pair of pod CIDRs. Every pair is tolerated while an injected fault has made the node's filter driver report a false success, because the node cannot know that outdated rules are still installed.
      */
     private boolean allows(int node, Pair pair) {
         return nodes.get(node).allowed.contains(pair)

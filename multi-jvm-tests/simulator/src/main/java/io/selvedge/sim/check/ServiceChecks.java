@@ -20,13 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the service backends of simulated nodes: against each node's own state after every change,
- * and against the pods that actually run after faults have stopped.
+ * Checks the service backends that simulated nodes select. After every change, a node's backends must agree with what that node knows about the pods. After faults have stopped, the backends must match the pods that actually run.
  */
 public record ServiceChecks(SimWorld world) {
     /**
-     * Checks that a node never selects a pod that it knows to be gone. While the node knows a live,
-     * reachable endpoint, it must select at least one backend and none that is down.
+     * Checks the backends that a node has selected for each service. The node must never select a pod that it knows has stopped. If it knows a running, reachable pod, it must select at least one backend, and no backend on a node that is down.
      */
     void check(SimNode node, NodeEffect.UpdateServices update) {
         for (int service : world.workloads().services()) {

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.host;
 
-/** Counts the steps of a simulated node agent and crashes the agent at a chosen step. */
+/**
+ * Crashes a simulated node agent after a chosen number of steps. A step is one side effect of the agent, such as a driver operation or sending a datagram.
+ */
 public final class CrashPoint {
     private long stepsLeft;
 

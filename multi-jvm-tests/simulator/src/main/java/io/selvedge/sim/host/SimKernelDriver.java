@@ -13,9 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed
- * resources survive a crash of the node agent. As in the real kernel, a path route replaces an
- * existing route to the same prefix.
+ * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed resources survive a crash of the node agent. As in the real kernel, adding a tunnel route replaces an existing route to the same prefix.
  */
 public final class SimKernelDriver<R extends Resource> implements Driver<R> {
     private final String name;

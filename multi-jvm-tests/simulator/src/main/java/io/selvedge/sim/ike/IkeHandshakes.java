@@ -23,8 +23,7 @@ final class IkeHandshakes {
     }
 
     /**
-     * Handles an IKE_SA_INIT request. A daemon that has any connection loaded replies, because it
-     * does not know the peer's identity yet.
+     * Handles an IKE_SA_INIT request. The request does not identify the peer, so the daemon replies whenever it has at least one connection configured.
      */
     void onInitRequest(UdpEndpoint from, long spi) {
         if (!daemon.connections().isEmpty()) {
@@ -68,7 +67,8 @@ final class IkeHandshakes {
             return;
         }
         var sa = daemon.add(connection, false, from);
-        // Choose whichever of the connection's two CHILD_SA configurations fits the proposal best.
+        // A connection can have a primary CHILD_SA and a transit CHILD_SA, for traffic forwarded
+        // between connectors. Choose the one whose traffic selectors fit the proposal best.
         var transit = connection.transit();
         boolean useTransit =
                 transit != null

@@ -31,12 +31,13 @@ public final class SimIkeSa {
     SortedSet<Cidr> localSelectors = Collections.emptySortedSet();
     SortedSet<Cidr> remoteSelectors = Collections.emptySortedSet();
 
-    /** The traffic selectors of the transit CHILD_SA, or null if there is none. */
+    /**
+     * The traffic selectors of the transit CHILD_SA, through which connectors forward traffic to each other, or null if this IKE SA has none.
+     */
     @Nullable Selectors transit;
 
     /**
-     * Whether the next SA listing falls into a rekey, when the old CHILD_SA is gone and the new one
-     * is not listed yet.
+     * Whether a simulated rekey is in progress. If true, the next listing of SAs shows this IKE SA without any CHILD_SA, as can happen during a real rekey.
      */
     boolean rekeyInProgress;
 
@@ -48,8 +49,7 @@ public final class SimIkeSa {
     long packetsOut;
 
     /**
-     * The IKE request that is waiting for a reply, or null. The next two fields count its
-     * transmissions and identify its exchange.
+     * The IKE request that is waiting for a reply, or null if there is none.
      */
     @Nullable IkePacket pending;
 
@@ -81,8 +81,7 @@ public final class SimIkeSa {
     }
 
     /**
-     * Returns whether this end responded to the peer so recently that the reply, which installs the
-     * SA at the peer, may still be in flight.
+     * Returns whether this end is the responder and its IKE reply may not have reached the initiator yet. Until the reply arrives, the initiator lacks the new SA and drops its packets.
      */
     public boolean isReplyInFlight(long now, long oneWayMillis) {
         return !initiator && now - Math.max(establishedAt, transitAddedAt) <= oneWayMillis;

@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures the heap usage of one edge node. It builds edges of one Community that share no objects,
- * lets them gossip, and compares the used heap before and after, each time following a full garbage
- * collection.
+ * Measures the heap usage of one simulated edge node. It creates the edges of one Community, each with its own copy of all data, and lets them gossip. The growth of the heap, measured after garbage collection, is divided by the number of edges.
  */
 final class HeapCost {
     /**
@@ -24,8 +22,7 @@ final class HeapCost {
     private HeapCost() {}
 
     /**
-     * A group of simulated nodes that have gossiped for a while, together with the view of each
-     * node.
+     * A group of simulated nodes after the gossip warm-up, together with the trusted state (view) that each node has derived from its records.
      */
     private record WarmNodes(SimGossipNetwork world, List<View> views) {
         static WarmNodes of(ScaleTopology layout, RecordCorpus corpus, List<Integer> nodes) {

@@ -19,13 +19,10 @@ import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
- * The time that an edge needs to compute its plan, in real milliseconds on this host after JIT
- * warm-up.
- *
- * @param viewMillis the time to derive the view from all stored records
+ * The time that an edge needs to compute its plan (its desired host configuration), in real milliseconds on this host after JIT warm-up.
+ * @param viewMillis the time to derive the trusted state (the view) from all stored records
  * @param fullMillis the time to compute a full plan from that view
- * @param incrementalMillis the time to update the view and the plan after a peer's endpoint has
- *     changed
+ * @param incrementalMillis the time to update the view and the plan after a peer's endpoint has changed
  */
 record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) {
     private static final HostConfig DEFAULTS =
@@ -77,8 +74,7 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
     }
 
     /**
-     * A node's view and planner, retained between changes so that incremental planning can be
-     * measured.
+     * The planner of one node and the trusted state (view) from which it plans. Both are retained between changes, so that the cost of an incremental update can be measured.
      */
     private static final class PlannerState {
         private final IncrementalPlanner plan;

@@ -119,8 +119,7 @@ final class RecordCorpus {
     }
 
     /**
-     * Returns the records that an edge announces on its LAN: its grant and the given endpoint
-     * record.
+     * Returns the two records that an edge multicasts on its LAN: its grant (its identity, signed by the authority) and the given record of its endpoint addresses.
      */
     List<SignedRecord> announcement(int edge, SignedRecord endpoint) {
         var scope = topology.ownScope(edge);
@@ -204,7 +203,9 @@ final class RecordCorpus {
         return PUBLIC.address(1 + node);
     }
 
-    /** Adds a record signed by the authority, together with a roster that lists the record. */
+    /**
+     * Adds a record signed by the authority, together with a roster (the authority's list of live records) that contains it.
+     */
     private void publish(Subject subject, Scope scope, Payload payload) {
         add(signAsAuthority(subject, scope, payload));
         var live = List.of(Rosters.hash(payload.type(), subject));

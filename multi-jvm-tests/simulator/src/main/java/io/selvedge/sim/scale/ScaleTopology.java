@@ -25,10 +25,14 @@ final class ScaleTopology {
 
     private static final String CLUSTER = "fabric";
 
-    /** The number of gossip backbone links that each site opens to other sites. */
+    /**
+     * The number of tunnels that each site opens to randomly chosen other sites. These backbone tunnels let gossip spread between sites without the connector.
+     */
     private static final int LINKS_PER_SITE = 2;
 
-    /** The average number of random neighbors per node in the naive design. */
+    /**
+     * The average number of random neighbors per node with {@code --naive}, the comparison mode in which every node replicates all records.
+     */
     private static final int NAIVE_NEIGHBOURS = 16;
 
     private final ScaleSettings settings;
@@ -121,7 +125,7 @@ final class ScaleTopology {
     }
 
     /**
-     * Returns the nodes to which a node has tunnels. In the naive design they are chosen at random.
+     * Returns the nodes to which a node has tunnels. In the {@code --naive} comparison mode, these neighbors are chosen at random.
      */
     SortedSet<Integer> neighbours(int node) {
         if (settings.naive()) {
@@ -155,8 +159,7 @@ final class ScaleTopology {
     }
 
     /**
-     * Returns the scopes that a node replicates, as they would follow from its grant and its
-     * Community.
+     * Returns the scopes (groups of records) that a node replicates. An edge replicates those of the fabric, its site, its Community, itself and its peers. The connector replicates all scopes.
      */
     Subscriptions subscriptions(int node) {
         if (replicatesAll(node)) {

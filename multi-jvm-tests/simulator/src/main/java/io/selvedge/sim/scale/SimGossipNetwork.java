@@ -216,8 +216,7 @@ final class SimGossipNetwork {
     }
 
     /**
-     * Returns whether every node stores the same records as the connector in each scope that the
-     * node replicates.
+     * Returns whether replication has converged, which means that every node stores the same records as the connector in each scope (group of records) to which it subscribes.
      */
     boolean isConverged() {
         var reference = new HashMap<Scope, Bytes>();

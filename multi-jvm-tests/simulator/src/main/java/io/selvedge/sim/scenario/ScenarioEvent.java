@@ -41,8 +41,7 @@ public sealed interface ScenarioEvent {
     record NodeReconnected(long at, int node) implements NodeEvent {}
 
     /**
-     * Crashes a node agent after a number of steps.
-     *
+     * Crashes a node agent after it has performed the given number of further steps, such as disk writes or driver operations.
      * @param reboot whether the host goes down too, losing its kernel state and IKE daemons
      */
     record NodeCrashed(long at, int node, int steps, boolean reboot) implements NodeEvent {}
@@ -101,7 +100,9 @@ public sealed interface ScenarioEvent {
     /** Removes the limit on the free space of a node's disk. */
     record DiskFreed(long at, int node) implements NodeEvent {}
 
-    /** Powers off a host and erases its disk. The node's enrollment remains available. */
+    /**
+     * Powers off a host and erases its stored records. The node's keys and enrollment credentials are preserved, so it can start again.
+     */
     record DiskLost(long at, int node) implements NodeEvent {}
 
     /** Flips random bits in the record files of a stopped node. */
@@ -143,17 +144,23 @@ public sealed interface ScenarioEvent {
     enum Misuse {
         /** The hostile node signs two different endpoint records with the same version. */
         EQUIVOCATION,
-        /** The hostile node signs a grant for itself that includes every Community. */
+        /**
+         * The hostile node signs its own grant, which only the authority may issue, and declares itself a member of every Community.
+         */
         SELF_GRANT,
         /** The hostile node signs a Community record that lists all nodes, including itself. */
         OWN_COMMUNITY,
         /** The hostile node signs an endpoint record for another node. */
         FOREIGN_ENDPOINT,
-        /** The hostile node signs an observed-endpoint record, which only connectors may do. */
+        /**
+         * The hostile node signs a record that reports another node's public address as seen through NAT. Only connectors may publish such records.
+         */
         FALSE_OBSERVATION,
         /** The hostile node signs a revocation of another node's key. */
         FALSE_REVOCATION,
-        /** The hostile node publishes an endpoint record that contains an overlay address. */
+        /**
+         * The hostile node advertises a pod address as its IKE endpoint, although an endpoint must be an underlay address.
+         */
         LYING_ENDPOINT,
         /** The hostile node sends a large number of records at once. */
         FLOOD

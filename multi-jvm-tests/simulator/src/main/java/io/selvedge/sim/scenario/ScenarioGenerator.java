@@ -15,9 +15,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled
- * independently, so that scenarios with few fault classes, which expose different bugs, occur as
- * well as scenarios with many.
+ * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled independently. Some scenarios therefore have few fault classes and others have many, which exposes different bugs.
  */
 public final class ScenarioGenerator {
     private static final long HOUR_MILLIS = 3_600_000;
@@ -307,8 +305,7 @@ public final class ScenarioGenerator {
     }
 
     /**
-     * Adds pod CIDRs and removes them again within three seconds. The two ends of a tunnel learn of
-     * these changes at different times.
+     * Adds scenario events that create an extra pod CIDR and remove it within three seconds. The events test tunnels whose two ends learn of a CIDR change at different times.
      */
     private void addCidrChanges() {
         if (coinFlip()) {

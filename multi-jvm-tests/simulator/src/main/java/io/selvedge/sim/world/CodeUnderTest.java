@@ -16,20 +16,23 @@ import java.util.function.Function;
 public interface CodeUnderTest {
     CodeUnderTest PRODUCTION = new CodeUnderTest() {};
 
-    /** Returns the planner for a newly started node agent. */
+    /**
+     * Returns the function with which a newly started node agent computes its desired host configuration (plan) from its trusted records (view).
+     */
     default Function<View, Plan> planner(SimNode node) {
         return new IncrementalPlanner(node.subject(), SimWorld.DEFAULTS)::next;
     }
 
     /**
-     * Returns whether the simulated node executes a replication effect. Returning false drops the
-     * effect.
+     * Returns whether the simulated node performs an action that the replication logic has requested, such as storing or sending a record. A test returns false to simulate a bug that skips the action.
      */
     default boolean executes(FabricEffect effect) {
         return true;
     }
 
-    /** Returns replication effects in the order in which the simulated node executes them. */
+    /**
+     * Returns the actions that the replication logic has requested, in the order in which the simulated node performs them. A test reorders them to simulate a bug, such as sending a record before storing it.
+     */
     default List<FabricEffect> order(List<FabricEffect> effects) {
         return effects;
     }
@@ -39,7 +42,9 @@ public interface CodeUnderTest {
         return true;
     }
 
-    /** Returns whether reserved version numbers survive a restart of the node agent. */
+    /**
+     * Returns whether the node agent's file of reserved record version numbers survives a restart. Without that file, the agent could sign two different records with the same version.
+     */
     default boolean persistsReservations() {
         return true;
     }

@@ -33,10 +33,14 @@ public interface InvariantObserver {
     /** Called before a node deletes records from its disk. */
     default void beforeDelete(SimNode node, List<SignedRecord> records) {}
 
-    /** Called when a node has derived a new view from its records. */
+    /**
+     * Called when a node has derived a new view (its trusted state of the fabric) from its stored records.
+     */
     default void onViewUpdated(SimNode node, View view) {}
 
-    /** Called when a node has computed a plan that differs from its previous plan. */
+    /**
+     * Called when a node has computed a plan (its desired host configuration) that differs from its previous plan.
+     */
     default void onPlanned(SimNode node, Plan plan) {}
 
     /**
@@ -52,7 +56,8 @@ public interface InvariantObserver {
     default void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {}
 
     /**
-     * Called with the data from which a node answers DNS queries after the given service update.
+     * Called after a service update has changed the data from which a node answers DNS queries.
+     * @param facts the node's new DNS data
      */
     default void onDnsUpdated(SimNode node, NodeEffect.UpdateServices update, ServiceFacts facts) {}
 

@@ -66,7 +66,9 @@ final class NodeStore {
         disk = new MemoryDisk();
     }
 
-    /** Erases the reserved version numbers. The node agent must not be running. */
+    /**
+     * Erases the file in which the node agent records which record version numbers it has reserved. The node agent must not be running.
+     */
     void loseReservations() {
         sequenceDisk = new MemoryDisk();
     }

@@ -105,8 +105,7 @@ public final class PacketTracer {
     }
 
     /**
-     * Returns whether a node would send a packet through an SA that its peer has not installed yet.
-     * Userspace ESP always uses the newest SA, so the node agent cannot prevent this brief loss.
+     * Returns whether a node would send a packet through a new SA that its peer has not installed yet, so that the peer would drop the packet. The node agent cannot prevent this brief loss, because userspace ESP always uses the newest SA.
      */
     public boolean isHandshakePending(int at, OverlayPacket packet, long now, long oneWayMillis) {
         return egress(hosts.get(at), packet) instanceof Tunneled(_, var sa)

@@ -94,7 +94,9 @@ public final class SimHost {
         return direct != null && direct.port() == port ? direct : null;
     }
 
-    /** Returns the relay daemon, followed by the direct daemon if the host has one. */
+    /**
+     * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an edge, the daemon for direct tunnels between edges.
+     */
     public List<SimIkeDaemon> daemons() {
         return direct == null ? List.of(relay) : List.of(relay, direct);
     }
@@ -147,8 +149,7 @@ public final class SimHost {
     }
 
     /**
-     * Returns whether the route driver and the filter driver have both falsely reported success, in
-     * which case the host cannot fail closed.
+     * Returns whether injected faults have made both the route driver and the filter driver report success without applying a change. Both safeguards against unencrypted traffic may then be missing, so the simulator tolerates a leak from this host.
      */
     public boolean cannotFailClosed() {
         return ip.faults().hasFalseSuccess() && filter.faults().hasFalseSuccess();

@@ -142,8 +142,7 @@ public final class SimNode {
     }
 
     /**
-     * Schedules a crash of the node agent after a number of steps. An idle agent takes a step
-     * within one second.
+     * Schedules a crash of the node agent after it has performed a number of further steps, such as disk writes or driver operations. One extra step is counted after 900 ms, so that the count also advances on an idle agent.
      */
     void crashAfter(int steps, boolean reboot) {
         if (isRunning()) {
@@ -236,7 +235,9 @@ public final class SimNode {
         }
     }
 
-    /** Passes new records to the node agent from the authority that runs on this node. */
+    /**
+     * Delivers newly signed records from the authority to the node agent. The authority must run on this node.
+     */
     void publish(List<SignedRecord> records) {
         later(1, () -> ifRunning(running -> running.publish(records)));
     }

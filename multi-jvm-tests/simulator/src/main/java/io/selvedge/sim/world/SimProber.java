@@ -17,11 +17,13 @@ import java.util.TreeSet;
  */
 final class SimProber implements Prober {
     /**
-     * The interval between probes of a healthy path. The next constant is the interval for
-     * comparing several connectors.
+     * The interval between ICMP probes of a healthy tunnel path.
      */
     static final long PATH_MILLIS = 2_000;
 
+/**
+     * The interval between ICMP probes of each connector, when the node can fail over between several connectors.
+     */
     static final long CONNECTOR_MILLIS = 400;
 
     private static final long TIMEOUT_MILLIS = 500;

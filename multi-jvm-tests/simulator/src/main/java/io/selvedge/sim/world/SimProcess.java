@@ -19,9 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated node agent process, which drives the production {@link NodeCore} as the guardian
- * actor does. Work that one component triggers in another runs as a separate event, as if it went
- * through a mailbox. A crash discards the instance.
+ * A simulated node agent process, which runs the production {@link NodeCore} without an actor system. Each message between the agent's components becomes a separate simulation event, which emulates an actor mailbox. A simulated crash discards the instance.
  */
 public final class SimProcess {
     private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(30);
@@ -68,7 +66,9 @@ public final class SimProcess {
         return replica.boundAddress();
     }
 
-    /** Returns the plan computed from the node's current view, or null if there is no plan yet. */
+    /**
+     * Returns the desired host configuration (plan) that the node computed most recently, or null if there is none yet. The plan may not have been applied yet.
+     */
     public @Nullable Plan latestPlan() {
         return core.desiredPlan();
     }
@@ -112,7 +112,9 @@ public final class SimProcess {
         host.onStunBinding(from, binding);
     }
 
-    /** Passes records to the node core from the authority that runs on this node. */
+    /**
+     * Delivers records from the authority, which must run on this node, to the {@link NodeCore} for replication.
+     */
     void publish(List<SignedRecord> records) {
         handle(new NodeInput.RecordsPublished(records));
     }

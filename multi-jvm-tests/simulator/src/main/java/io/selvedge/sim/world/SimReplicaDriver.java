@@ -188,8 +188,7 @@ final class SimReplicaDriver {
     }
 
     /**
-     * Registers a record that this node has signed. The record counts as signed only when it is
-     * written to disk, because it cannot be sent earlier.
+     * Registers a record with the simulator's signature checks if this node signed it. Registration happens when the record is written to disk, because a record that a crash discards earlier was never sent and cannot cause a conflict.
      */
     private void registerIfOwn(SignedRecord record) {
         if (record.header().writer().equals(node.signer().key())) {

@@ -158,12 +158,16 @@ public final class SimWorld {
         return nodes;
     }
 
-    /** Returns the nodes that the intent still declares. */
+    /**
+     * Returns the simulated nodes that have not been removed from the desired state.
+     */
     public List<SimNode> declaredNodes() {
         return nodes.stream().filter(node -> simAuthority.isDesired(node.number())).toList();
     }
 
-    /** Returns whether one of the two nodes is a connector, or both share a Community. */
+    /**
+     * Returns whether the pods of two nodes are allowed to communicate, which is the case if either node is a connector or both share a Community.
+     */
     public boolean mayConnect(int a, int b) {
         return scenario.isConnector(a)
                 || scenario.isConnector(b)
@@ -264,8 +268,7 @@ public final class SimWorld {
     }
 
     /**
-     * Handles an incoming ESP packet. Corruption is applied to the decrypted payload, which
-     * simulates a bit flip in a host's memory.
+     * Decrypts an incoming ESP packet and delivers or relays its content. If {@code corrupt} is true, one bit of a delivered gossip datagram is flipped after decryption, which simulates a memory error on the host.
      */
     private void receive(
             SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {

@@ -60,8 +60,7 @@ public record AuthorityDirectories(
     }
 
     /**
-     * Returns the file with the Kubernetes resource version at which all objects were last
-     * accepted.
+     * Returns the file that stores the API server's resource version as of the last time that all Kubernetes objects were accepted. The version is used to detect a cluster that was restored from a backup.
      */
     public Path clusterVersion() {
         return state.resolve("kubernetes-version");

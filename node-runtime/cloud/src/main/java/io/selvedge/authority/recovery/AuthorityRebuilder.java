@@ -115,7 +115,9 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         }
     }
 
-    /** Returns the keys in the current grants, by node name. */
+    /**
+     * Returns the public keys of each node, by node name, as listed in the node's currently trusted grant.
+     */
     public SortedMap<String, NodeKeys> registered() throws IOException {
         var authority = RecordKeyFile.read(location.key()).key();
         var view = view();
@@ -124,8 +126,8 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
             var trusted = view.grant(decoded.header().subject());
             if (trusted != null && trusted.payload().equals(decoded.payload())) {
                 var grant = trusted.payload();
-                // A proof of possession is bound to one authority, so a proof for another authority
-                // is useless here.
+                // A node's proof that it owns its keys is valid for one authority only. Drop the
+                // proof if another authority issued the grant.
                 boolean sameAuthority = decoded.header().writer().equals(authority);
                 var proof = sameAuthority ? grant.possession() : Bytes.EMPTY;
                 registered.put(
@@ -226,12 +228,10 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * The revocation of an authority's key, with its consequences.
-     *
-     * @param trustBundle the root-signed revocation; revocations that the retired authority issued
-     *     stay in effect
+     * The revocation of an authority's key, with its effect on the fabric.
+     * @param revocation the root-signed revocation; revocations that the retired authority issued stay in effect
      * @param orphanedNodes the names of the nodes that have no grant from another authority
-     * @param isLast whether no authority would be left to grant or revoke
+     * @param isLast whether the fabric would have no authority left to issue grants and revocations
      */
     public record Retirement(
             SignedRecord revocation, SortedSet<String> orphanedNodes, boolean isLast) {
@@ -241,17 +241,14 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Returns the key of the authority that the local private key replaced. Fails unless the root
-     * lists exactly one other authority.
+     * Returns the public key of the previous authority: the only active authority in the trust bundle other than this node's own. Fails if there is no such authority, or more than one.
      */
     public RecordKey replacedAuthority() throws IOException {
         var own = RecordKeyFile.read(location.key()).key();
         var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
             throw new IOException(
-                    ("cannot determine the authority to retire: apart from the key"
-                                    + " in %s, the root lists %d authorities %s; select one with"
-                                    + " --authority")
+                    ("cannot determine the authority to retire: apart from the key" + " in %s, the trust bundle lists %d authorities %s; select one" + " with --authority")
                             .formatted(location.key(), others.size(), others));
         }
         return others.getFirst();
@@ -284,9 +281,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Adds the revocation to this node's enrollment records, from where the node distributes it.
-     * Also replaces the retired authority's records with those of the remaining authorities,
-     * because the node could not start without a valid grant.
+     * Saves the revocation of an authority in this node's enrollment records, from where the node distributes it. The revocation also invalidates the grant that the retired authority issued to this node, and the node cannot start without a grant. The retired authority's records are therefore replaced with those of the remaining authorities.
      */
     public void saveRetirement(Retirement retirement) throws IOException {
         var after = view().with(retirement.revocation());
@@ -307,8 +302,7 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
     }
 
     /**
-     * Infers the public key of the lost authority: the local key if it has published the fabric
-     * settings, otherwise the only candidate.
+     * Infers the public key of the lost authority. Uses the local key if it has signed the fabric settings. Otherwise the trust bundle must list exactly one active authority, or exactly one that has signed the fabric settings.
      */
     private RecordKey authority() throws IOException {
         var activeAuthorities = activeAuthorities(view());
@@ -327,16 +321,14 @@ public record AuthorityRebuilder(AuthorityLocation location, List<SignedRecord> 
         var candidates = known.isEmpty() ? activeAuthorities : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    ("cannot determine the lost authority: the root lists %d"
-                                    + " candidates %s; select one with --authority")
+                    ("cannot determine the lost authority: the trust bundle lists %d" + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();
     }
 
     /**
-     * Returns the keys of the unconstrained authorities that the root lists and that are not
-     * revoked.
+     * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted permissions and are not revoked.
      */
     private List<RecordKey> activeAuthorities(View view) throws IOException {
         return listedAuthorities().stream()

@@ -49,9 +49,7 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
 
     /**
      * Lists the regular files whose names match the filter.
-     *
-     * @throws NoSuchFileException if the directory does not exist, or a file disappears during the
-     *     listing
+     * @throws NoSuchFileException if the directory does not exist, or a file disappears during the listing
      */
     static DirectoryListing of(Path directory, Predicate<String> filter) throws IOException {
         var before = FileStamp.of(directory);
@@ -76,12 +74,8 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
     }
 
     /**
-     * Returns whether anything was modified so recently that a further change might not alter its
-     * timestamp.
-     *
-     * <p>Timestamps far in the future, left by a clock that was ahead, are ignored because any
-     * further change alters them. Timestamps slightly in the future are treated as recent, because
-     * a file server's clock may be a little ahead.
+     * Returns whether the directory or one of its files was modified within the given window. Timestamps have limited resolution, so a second write in that window might go unnoticed.
+     * <p>A timestamp up to one minute in the future is treated as recent, because a file server's clock may be ahead. Later timestamps are ignored, because any new write would visibly change them.
      */
     boolean changedWithin(Duration window, Instant now) {
         return Stream.concat(Stream.of(directory), files.values().stream())

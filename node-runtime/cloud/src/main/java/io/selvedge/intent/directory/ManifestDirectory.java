@@ -63,7 +63,9 @@ public record ManifestDirectory(Path directory) {
         return read(HostResolver.system());
     }
 
-    /** Returns the name that errors use for the directory when no single location is at fault. */
+    /**
+     * Returns the directory's name, which is shown as the location of errors that belong to no particular file.
+     */
     public String name() {
         return String.valueOf(directory.getFileName());
     }

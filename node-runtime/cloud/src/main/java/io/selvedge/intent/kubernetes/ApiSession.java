@@ -28,8 +28,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session with the Kubernetes API server, consisting of the watches and a heartbeat. All
- * connections are closed together, because a broken watch cannot be distinguished from an idle one.
+ * One session with the Kubernetes API server, consisting of the watches and a periodic heartbeat request. A broken watch cannot be distinguished from an idle one. All watches are therefore closed together when the heartbeat fails.
  */
 final class ApiSession implements AutoCloseable {
     private static final long PAGE_SIZE = 250;
@@ -138,7 +137,8 @@ final class ApiSession implements AutoCloseable {
                 }
             }
         } catch (RuntimeException failed) {
-            // The intent source closes the session when the next heartbeats are missing.
+            // Only record the failure and stop sending heartbeats. The session then times out, and
+            // its owner closes it.
             heartbeatFailure = withCrdHint(IntentKind.FABRIC, failed);
         } catch (InterruptedException interrupted) {
             // The session is closed, so no more heartbeats are needed.
@@ -179,8 +179,8 @@ final class ApiSession implements AutoCloseable {
     private CachedObject toCached(IntentKind kind, GenericKubernetesResource object) {
         var name = name(kind, object);
         var annotations = orEmpty(object.getMetadata().getAnnotations());
-        // Omit the UID: the fabric identifies nodes by name and key, and may have known them before
-        // it read from Kubernetes.
+        // Omit the UID, because the fabric identifies nodes by name and key. A node may have joined
+        // from manifest files before Kubernetes assigned it a UID.
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", object.getMetadata().getName());
         metadata.put("labels", orEmpty(object.getMetadata().getLabels()));

@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the API server's resource version as of the last list that was fully accepted. It reveals
- * whether the cluster was restored from a backup while this node was not watching.
+ * Stores the API server's resource version as of the last list that was fully accepted. If the server later reports a lower version, the cluster was restored from a backup, possibly while this node was not running.
  */
 public record ClusterVersionFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionFile.class);

@@ -74,8 +74,9 @@ final class IntentCache {
     }
 
     void apply(IntentKind kind, WatchUpdate update, Instant now) {
-        // Objects of a high-churn kind never all disappear at once, so ignore an empty list.
-        // IPAMBlocks do when Calico is removed, which a user can confirm.
+        // Ignore an empty list of a frequently changing kind such as Service, because a working
+        // cluster never loses all such objects at once. IPAMBlocks are exempt: uninstalling Calico
+        // deletes them all, and a user can confirm that.
         if (kind.hasHighChurn()
                 && kind != IntentKind.BLOCK
                 && update instanceof WatchUpdate.Complete(var version, var all)
@@ -221,9 +222,7 @@ final class IntentCache {
     }
 
     /**
-     * Returns the confirmation code that identifies the current set of suspicious changes, or an
-     * empty string if there are none. High-churn objects contribute only their kind and list
-     * version, because the code would otherwise change before a user could enter it.
+     * Returns the code that a user must enter to confirm the current suspicious changes, or an empty string if there are none. The code is a hash of the affected objects. Frequently changing kinds contribute only their kind and list version, so that the code stays stable long enough to be entered.
      */
     private String confirmationCode() {
         var anomalies = new TreeSet<String>();

@@ -34,8 +34,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(3);
 
     /**
-     * The time that the API server may take to respond to a heartbeat. It is generous, because
-     * listing everything again would only add load to a slow server.
+     * The time that the API server may take to respond to a heartbeat. It is long, because a timeout causes all objects to be listed again, which would add load to a server that is already slow.
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -177,7 +176,7 @@ public final class KubernetesIntentSource implements IntentSource {
                     // The server was probably restored from a backup, and no watch would report the
                     // lost changes.
                     throw new KubernetesClientException(
-                            "the resourceVersion went back to " + version);
+                            "the API server's resourceVersion went back to " + version + ", as after a restore from backup");
                 }
                 latestVersion = version;
             }

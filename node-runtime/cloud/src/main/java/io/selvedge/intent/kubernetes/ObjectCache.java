@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ObjectCache {
     /**
-     * A forward jump of the resource version beyond this value also indicates a restore, because a
-     * careful restore bumps the versions far above all earlier ones.
+     * The largest normal increase of the API server's resource version between two lists. A larger jump indicates a restore from backup, because an etcd restore can deliberately raise the version far above all earlier values.
      */
     private static final long MAX_VERSION_JUMP = 500_000_000;
 
@@ -57,8 +56,7 @@ final class ObjectCache {
         /** The API server's resource versions went backwards, so it has lost changes. */
         ROLLED_BACK,
         /**
-         * After losing changes, the API server has an object that was deleted or was never seen
-         * before.
+         * The API server was restored from a backup, and now has an object that had been deleted or was never seen before.
          */
         REAPPEARED
     }
@@ -131,7 +129,9 @@ final class ObjectCache {
         }
     }
 
-    /** Continues from the resource version of a list while ignoring the list's content. */
+    /**
+     * Advances the cache to the resource version of a list response without applying the listed objects, so that the next watch starts from that version.
+     */
     void ignoreUpTo(long listed) {
         version = listed;
     }
@@ -192,8 +192,7 @@ final class ObjectCache {
     }
 
     /**
-     * Returns whether the object reappeared and has not been accepted since. Deleting such an
-     * object needs no confirmation.
+     * Returns whether the object came back when the API server was restored from a backup, and no user has confirmed it yet. Deleting such an object needs no confirmation.
      */
     private boolean hasReappeared(String name) {
         var entry = objects.get(name);
@@ -206,9 +205,7 @@ final class ObjectCache {
     }
 
     /**
-     * Returns whether the object is older than the cached state, which means that the server has
-     * lost changes. An unknown object is older if its version is one up to which all changes are
-     * known.
+     * Returns whether the API server sent an older version of the object than the cache has, which means that the server has lost changes. An object that is not cached is also old if its resource version is not above the cache's version, because the cache would already have received it.
      */
     private boolean isOlder(CachedObject object) {
         var before = objects.get(object.name());
@@ -253,8 +250,7 @@ final class ObjectCache {
     }
 
     /**
-     * Stores an object. Only a change of content sets or clears an anomaly, because kubelets update
-     * their Nodes frequently without changing anything relevant.
+     * Stores an object in the cache. The object's anomaly (its need for confirmation) is updated only if its content has changed. Otherwise a kubelet's routine update of its Node would clear the anomaly.
      */
     private void put(CachedObject object, @Nullable Anomaly anomaly) {
         var before = objects.get(object.name());

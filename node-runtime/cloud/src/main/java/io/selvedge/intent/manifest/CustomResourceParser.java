@@ -205,7 +205,7 @@ final class CustomResourceParser {
         if (!field.isText() || field.text().contains(",")) {
             throw field.fault(
                     "must be a single CIDR",
-                    "specify one IPv4 or IPv6 CIDR; it serves pods of both address families");
+                    "specify one IPv4 or IPv6 CIDR; a single fabric CIDR is enough" + " even if pods use both IPv4 and IPv6");
         }
         var cidr = ManifestLiterals.cidr(field);
         var range = cidr.value();

@@ -18,13 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the effective intent while manifests change. A rejected object retains its last good
- * state, even across restarts, and host names are resolved again on every update.
- *
- * <p>Without a stored state, the previous content of a rejected object is unknown, and omitting it
- * could remove a working node. In that case the Fabric and all Nodes and Communities must be valid
- * once before any intent is accepted.
- *
+ * Builds the fabric's desired state from changing manifests. An invalid object is replaced with its last valid version, which is stored on disk and survives restarts. Host names are resolved again on every update.
+ * <p>If nothing is stored yet, an invalid object has no fallback, and omitting it could remove a working node. In that case, no desired state is accepted until the Fabric and all Nodes and Communities are valid.
  * <p>Not thread-safe. Calls block on DNS and disk access.
  */
 public final class EffectiveIntent {
@@ -107,7 +102,9 @@ public final class EffectiveIntent {
         };
     }
 
-    /** Resolves the host names and assembles an intent without any last valid objects. */
+    /**
+     * Resolves the host names and assembles the desired state from the given objects alone. Invalid objects do not fall back to an earlier valid version.
+     */
     public static IntentResult assembleWithoutFallback(
             String source, DeclaredObjects.Snapshot declared, HostResolver resolver) {
         var hosts = declared.declarations().stream().flatMap(Declaration::hosts).toList();

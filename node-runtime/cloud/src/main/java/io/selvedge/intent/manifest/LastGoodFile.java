@@ -75,8 +75,8 @@ public record LastGoodFile(Path path) {
         var objects = texts.of(good).iterator();
         var files = texts.files(good);
         for (var object : good.objects().values()) {
-            // Both are single-line mappings: drop the closing brace of the first and append the
-            // object as another field.
+            // The file entry and the object are both single-line YAML mappings. Drop the closing
+            // brace of the file entry, and append the object as another field.
             var file = Objects.requireNonNull(files.get(object.file()));
             all.append("--- ")
                     .append(file, 0, file.length() - 1)

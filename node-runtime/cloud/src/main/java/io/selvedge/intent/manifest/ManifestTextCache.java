@@ -15,8 +15,7 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Serializes declarations as single-line YAML and caches the result while a declaration remains in
- * use. Typically only one of thousands of objects changes at a time.
+ * Serializes declarations as single-line YAML and caches the text of each declaration that is still in use. The cache saves most of the work, because typically only one of thousands of objects changes at a time.
  */
 final class ManifestTextCache {
     private static final DumpSettings LINE =

@@ -33,7 +33,9 @@ public final class NodeManifest {
 
     public static final String EDGE = ROLE_PREFIX + "edge";
 
-    /** The label of a node that runs the authority alongside another CNI and is not a connector. */
+    /**
+     * The label that makes a cloud node run the authority without being a connector. It is needed only if the cloud uses Flannel or Calico.
+     */
     public static final String AUTHORITY = ROLE_PREFIX + "selvedge-authority";
 
     /**
@@ -49,8 +51,7 @@ public final class NodeManifest {
     static final String RELAY = ROLE_PREFIX + "selvedge-relay";
 
     /**
-     * The label of a cloud agent that may join with a token. An explicit label is required, because
-     * an edge is also unlabeled when its kubelet first registers.
+     * The label that allows a cloud agent to join with a Kubernetes token. An unlabeled Node cannot be assumed to be in the cloud, because an edge also has no labels when its kubelet first registers.
      */
     public static final String CLOUD_AGENT = ROLE_PREFIX + "cloud-agent";
 

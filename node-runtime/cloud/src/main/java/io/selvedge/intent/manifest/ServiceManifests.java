@@ -206,9 +206,7 @@ final class ServiceManifests {
     }
 
     /**
-     * Parses an EndpointSlice. Pods are included whether or not they are ready, because their own
-     * nodes have better information: on a node that is cut off from the API server, pods are marked
-     * unready although they still work.
+     * Parses an EndpointSlice, including the pods that it lists as not ready. Kubernetes marks pods as not ready when their node loses contact with the API server, although they may still work. Each node therefore reports the readiness of its own pods.
      */
     static Declaration endpoints(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
@@ -248,7 +246,8 @@ final class ServiceManifests {
                             ? ManifestLiterals.name(target.get("name", "name: till-0"))
                             : "";
             var node = endpoint.text("nodeName");
-            // Kubernetes defines no meaning for any address but the first.
+            // Use only the first address of an endpoint, because Kubernetes defines no meaning for
+            // the others.
             var first =
                     name.isEmpty() || node.isEmpty()
                             ? endpoint.get("addresses", "addresses: [10.244.1.7]").items()

@@ -77,7 +77,9 @@ public final class ClusterClient implements AutoCloseable {
         return list(path(kind) + query);
     }
 
-    /** Passes all objects of a kind to the consumer, page by page, and returns their version. */
+    /**
+     * Passes all objects of a kind to the consumer, page by page, and returns the resource version of the list.
+     */
     public long list(ApiKind kind, long pageSize, Consumer<GenericKubernetesResource> consumer) {
         GenericKubernetesResourceList page;
         String next = null;
@@ -113,7 +115,8 @@ public final class ClusterClient implements AutoCloseable {
                         try {
                             onEvent.accept(action, object);
                         } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-                            // The library would drop the event and continue.
+                            // End the watch, so that the caller lists again. The fabric8 client
+                            // would otherwise drop the event and continue.
                             onClose(new WatcherException("failed to read a watch event", failed));
                         }
                     }
@@ -157,7 +160,9 @@ public final class ClusterClient implements AutoCloseable {
                 .build();
     }
 
-    /** Returns the underlying client, for requests that only one caller makes. */
+    /**
+     * Returns the underlying fabric8 client, for requests that this class has no method for.
+     */
     public KubernetesClient fabric8() {
         return client;
     }
@@ -200,16 +205,19 @@ public final class ClusterClient implements AutoCloseable {
 
     @Override
     public void close() {
-        // The library alone would leave the connections of watches open.
+        // Close the watches explicitly, because closing the fabric8 client leaves their connections
+        // open.
         watches.forEach(Watch::close);
         client.close();
     }
 
-    /** Rejects a list without a version, which a proxy may return in place of the real list. */
+    /**
+     * Returns the resource version of a list response, and throws if it has none. Such a response may come from a proxy instead of the API server, and may be incomplete.
+     */
     private static long version(GenericKubernetesResourceList page) {
         var version = page.getMetadata() == null ? null : page.getMetadata().getResourceVersion();
         if (version == null || version.isEmpty()) {
-            throw new KubernetesClientException("the list has no version and may be incomplete");
+            throw new KubernetesClientException("the API server's list response has no resourceVersion and may be incomplete");
         }
         return Long.parseLong(version);
     }

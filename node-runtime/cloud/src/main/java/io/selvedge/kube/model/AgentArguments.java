@@ -19,8 +19,7 @@ final class AgentArguments {
     private record Setting(String name, String valuePattern) {}
 
     /**
-     * The supported arguments and their allowed values. A kubelet can annotate its own Node, so
-     * nothing else may reach a command line.
+     * The supported agent arguments and the patterns of their allowed values. Anything else is ignored, because the values end up on the agent's command line and a compromised kubelet can annotate its own Node.
      */
     private static final Map<String, Setting> SUPPORTED =
             Map.of(

@@ -25,8 +25,7 @@ public final class AgentRollingUpdate {
     public enum NodeHealth {
         HEALTHY,
         /**
-         * The node reaches all responsive peers, but not all peers. This is enough to complete a
-         * replacement, but not to start one.
+         * The node's only unreachable peers are offline themselves. The rolling update accepts a new pod on such a node as recovered, but does not start replacing a pod there.
          */
         PEERS_OFFLINE,
         DEGRADED,
@@ -170,9 +169,7 @@ public final class AgentRollingUpdate {
     }
 
     /**
-     * Returns whether an outdated pod can be deleted immediately because it serves no traffic. This
-     * includes a replacement pod at which the update is stuck, once the desired template has
-     * changed again.
+     * Returns whether an outdated pod serves no traffic and can therefore be deleted without waiting for its turn. A new pod that has not become healthy also qualifies, so that a corrected template can unblock the rolling update.
      */
     private boolean isSafeToDelete(AgentPod pod, Replacement replacement) {
         if (pod.phase() == Phase.UNPLACED) {

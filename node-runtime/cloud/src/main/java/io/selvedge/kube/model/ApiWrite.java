@@ -13,7 +13,9 @@ public sealed interface ApiWrite {
     /** Creates or updates an object with server-side apply. */
     record Apply(ManagedKind kind, JsonNode object) implements ApiWrite {}
 
-    /** Creates a bare pod. */
+    /**
+     * Creates a bare pod, which no DaemonSet owns.
+     */
     record CreatePod(JsonNode pod) implements ApiWrite {}
 
     /**

@@ -24,8 +24,7 @@ final class ObjectDiff {
     private static final int HASH_LENGTH = 12;
 
     /**
-     * The field that is excluded from comparison, because the API server normalizes quantities
-     * (1024Mi becomes 1Gi). The hash annotation detects changes to it.
+     * The name of the container field with resource requests and limits. It is not compared directly, because the API server normalizes quantities (1024Mi becomes 1Gi). Changes to it are detected through the object's hash annotation.
      */
     static final String RESOURCES = "resources";
 
@@ -65,8 +64,7 @@ final class ObjectDiff {
     }
 
     /**
-     * Returns a copy that is annotated with a hash of the object's content, so that a removed field
-     * is also detected as a difference.
+     * Returns a copy of the object with an annotation that contains a hash of its content. The comparison with the live object ignores extra fields, so only the changed hash reveals that a field was removed.
      */
     static ObjectNode hashed(ObjectNode object) {
         var copy = object.deepCopy();

@@ -79,8 +79,7 @@ final class PodTemplates {
     }
 
     /**
-     * Returns the template for the bare pod of one edge. Once the edge has joined, the template
-     * references nothing that the kubelet would have to fetch from the API server.
+     * Returns the template for an edge's bare pod (a pod without a DaemonSet). Once the edge has joined, the template references no Secret or ConfigMap, so the kubelet can start the pod without the API server.
      */
     static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig joinConfig) {
         var pod = withRootKey(joinConfig, agent(EDGE, workloads));
@@ -160,8 +159,7 @@ final class PodTemplates {
     }
 
     /**
-     * Adds the fabric's root key to the pod, so that a host with the keys of another fabric can
-     * report the mismatch.
+     * Passes the fabric's root public key to the pod in {@code SELVEDGE_ROOT}. The agent uses the key to detect that its host is enrolled in a different fabric.
      */
     private static ObjectNode withRootKey(JoinConfig joinConfig, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")

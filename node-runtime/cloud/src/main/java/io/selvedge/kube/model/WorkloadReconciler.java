@@ -35,7 +35,9 @@ final class WorkloadReconciler {
 
     private static final int NOTES_MAX = 20;
 
-    /** The maximum number of pods created per round, because a round has all of them in memory. */
+    /**
+     * The maximum number of pods created per reconcile round. It limits memory use, because a round builds all pod objects before it writes them.
+     */
     private static final int NEW_PODS_MAX = 100;
 
     private final ClusterFacts facts;
@@ -110,8 +112,7 @@ final class WorkloadReconciler {
                                 List.of(),
                                 isSameRelease()
                                         ? "waiting for Kubernetes to observe the updated DaemonSets"
-                                        : "the image in the Fabric differs from the image in"
-                                                + " the chart: change images with 'helm upgrade'",
+                                        : "the agent image in the Fabric resource differs" + " from the image in the Helm release: change images" + " with 'helm upgrade'",
                                 true);
         writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(step)));
         writes.addAll(sets);
@@ -124,8 +125,7 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the Secret contains this fabric's authority. The connector already has that
-     * authority, so the Secret is no longer needed.
+     * Returns whether the Secret contains the authority keys of this fabric, judging by its root public key. If so, the connector has already copied the keys to its disk, and the Secret can be deleted.
      */
     private boolean isOwnAuthority(JsonNode secret) {
         var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
@@ -133,8 +133,7 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. Helm
-     * updates the DaemonSet before the Fabric, but connectors must be updated last.
+     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it would replace the connector pods before the edge pods.
      */
     private boolean isSameRelease() {
         var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
@@ -250,8 +249,7 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Returns whether the pod is a bare edge pod that a DaemonSet would delete, because it has
-     * terminated or its node is no longer an edge.
+     * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an edge. The operator must delete such a pod itself, because no DaemonSet owns it.
      */
     private boolean isObsolete(AgentPod pod) {
         var node = facts.nodes().get(pod.node());

@@ -61,8 +61,9 @@ public final class ClusterObjects implements ObjectListener {
         if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
             onDelete(
                     kind,
-                    metadata.getName()); // Otherwise the operator would recreate the objects whose
-            // deletion the Fabric is waiting for.
+                    metadata.getName()); // Treat a terminating Fabric as deleted. Otherwise the
+                                         // operator would recreate the objects that it owns, and
+                                         // the deletion would never finish.
             return;
         }
         switch (kind) {
@@ -141,8 +142,7 @@ public final class ClusterObjects implements ObjectListener {
     }
 
     /**
-     * Returns the grant's pod CIDRs that are within a current pod pool. The grant may be older than
-     * the intent.
+     * Returns the pod CIDRs in a node's grant that are within one of the Fabric's current pod pools. Other CIDRs are omitted, because the pools may have changed since the grant was issued.
      */
     private static List<Cidr> cidrsInPools(NodeGrant grant, Intent intent) {
         return grant.podCidrs().stream()
@@ -171,8 +171,7 @@ public final class ClusterObjects implements ObjectListener {
     }
 
     /**
-     * Extracts the relevant fields of a Node. The kubelet is considered reachable unless Ready is
-     * Unknown, because a Node without a pod network is not Ready although its kubelet reports.
+     * Extracts the fields of a Node that the operator needs. The kubelet is considered reachable if the Ready condition is True or False. False is included because a working kubelet reports it while the node has no pod network.
      */
     private static CachedNode node(GenericKubernetesResource node) {
         boolean kubeletReachable =

@@ -92,8 +92,7 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     /**
-     * Classifies a node's health from the poll results. In a large fabric some edge is always
-     * offline, so a connector is healthy if it reaches most nodes, including all that respond.
+     * Classifies a node's health from the poll results. A connector is healthy if it reaches at least half of all nodes, including every node that responded to the poll. It need not reach all nodes, because in a large fabric some edge is always offline.
      */
     static AgentRollingUpdate.NodeHealth health(
             String node, boolean connector, Map<String, NodePollResult.NodeReport> all) {

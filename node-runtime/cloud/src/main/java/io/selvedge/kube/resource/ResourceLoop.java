@@ -108,7 +108,9 @@ public final class ResourceLoop implements Runnable {
             write(api, plan.writes());
             failures = 0;
             model.reportError(null);
-            // Limit the load on the API server: in a large cluster, some pod is always changing.
+            // Pause for four times as long as the listing took. In a large cluster some pod is
+            // always changing, so rounds would otherwise run continuously and overload the API
+            // server.
             Thread.sleep(listing.multipliedBy(4));
             api.onChange(changes::release);
             backoff =

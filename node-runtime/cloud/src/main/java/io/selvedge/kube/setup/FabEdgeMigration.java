@@ -91,8 +91,7 @@ public record FabEdgeMigration(ClusterClient cluster, String namespace) {
     }
 
     /**
-     * Migrates an edge to Selvedge by removing its label. FabEdge's operator then stops its agent,
-     * and Selvedge's operator starts an agent that takes over the host.
+     * Migrates an edge to Selvedge by removing the {@code selvedge.io/migration} label from its Node. FabEdge's operator then stops its agent, and Selvedge's operator starts an agent that takes over the host.
      */
     public void migrate(String node) throws IOException {
         requirePrepared();

@@ -136,8 +136,7 @@ record FabEdgeOperator(ObjectNode deployment) {
                             + " edge reboots; Selvedge's rules take precedence over them");
         }
         notes.add(
-                "edge pods can reach cloud hosts (and cloud pods edge hosts) by"
-                        + " InternalIP only if cluster.nodeCIDRs includes those addresses");
+                "edge pods can reach cloud hosts, and cloud pods can reach edge" + " hosts, by InternalIP only if cluster.nodeCIDRs includes those" + " addresses");
         return notes;
     }
 

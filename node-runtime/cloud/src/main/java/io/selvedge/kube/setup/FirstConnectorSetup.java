@@ -63,7 +63,8 @@ public record FirstConnectorSetup(ClusterClient cluster, String node, Path confi
                     + " connector enrolls automatically";
         }
         if (fabrics.getFirst().has("status")) {
-            // A reinitialized authority would know no edges, and no edge would trust its keys.
+            // The Fabric has a status, so it has run before. Do not initialize it again: a new
+            // authority would know no edges, and no edge would trust its keys.
             return ("%s and %s to be restored from a backup: this fabric has run before,"
                             + " but this host has none of its state")
                     .formatted(config.getParent(), state);

@@ -36,8 +36,7 @@ record ClusterIntent(
     private static final Pattern OBJECT_REFERENCE = Pattern.compile("\\b(node|Community) (\\S+)");
 
     /**
-     * Identifies the message for a node that has not joined yet. This is not an error in the
-     * object, and the Ready condition already reports it.
+     * The text that identifies the authority's message about a node that has not joined yet. Such messages are left out of the Accepted condition, because the Node is valid and its Ready condition already reports the problem.
      */
     private static final String NOT_JOINED = "has no registered keys yet";
 

@@ -58,8 +58,7 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(15);
 
     /**
-     * The time without a response after which a node is considered unresponsive: three probe
-     * intervals.
+     * The time without a response after which a node is considered unresponsive. It equals three health probe intervals.
      */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(45);
 
@@ -183,8 +182,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 }
             }
         } catch (InterruptedException interrupted) {
-            // The next cloud node that reads the intent continues from the status stored in the
-            // objects.
+            // The writer was closed. No state needs saving, because the next writer continues from
+            // the status stored in the Kubernetes objects.
         }
     }
 
@@ -237,8 +236,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
 
     private void write(List<StatusChange> changes) throws InterruptedException {
         Exception failure = null;
-        // Use a new client each time: a retained client would be idle for hours, and tokens are
-        // rotated.
+        // Create a new client for each batch of writes. Batches can be hours apart, and the token
+        // of an old client may have been rotated by then.
         try (var api = new StatusApi(access)) {
             for (var change : changes) {
                 if (!leader) {

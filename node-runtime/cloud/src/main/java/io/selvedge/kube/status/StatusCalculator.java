@@ -44,8 +44,7 @@ record StatusCalculator(
     private static final int LENGTH_MAX = 1_000;
 
     /**
-     * The single endpoint that represents all connectors in a Community, because each node has one
-     * tunnel to the connectors as a group.
+     * The name that represents all connectors of a Community when its tunnels are counted. Connectors are treated as one member, because each node needs only one tunnel to the group.
      */
     private static final String CONNECTORS = "the connectors";
 
@@ -90,8 +89,8 @@ record StatusCalculator(
                 conditions.put(ConditionType.READY, community(object.name()));
             }
             case NODE -> {
-                // Other tools treat extra Node conditions as problems, so set this one only while
-                // there is an error.
+                // Set the Accepted condition on a Node only while it has an error, because other
+                // tools treat extra Node conditions as problems.
                 var accepted = accepted(object, false);
                 if (accepted.status() != Status.TRUE) {
                     conditions.put(ConditionType.ACCEPTED, accepted);
@@ -161,7 +160,8 @@ record StatusCalculator(
         if (report == null) {
             return notJoined(List.of(name), null);
         }
-        // An offline peer does not make the nodes that cannot reach it unhealthy.
+        // Ignore peers that did not respond to the poll. They are offline, so failing to reach them
+        // is not a problem of this node.
         var unreachable =
                 report.unreachable().stream()
                         .filter(peer -> responded(poll.nodes().get(peer)))
@@ -314,9 +314,7 @@ record StatusCalculator(
     }
 
     /**
-     * Returns the pairs of cloud node and edge that cannot communicate because one of them cannot
-     * reach a connector. A member whose pods use another CNI has no tunnels to edges and reaches
-     * them through the connector.
+     * Returns the pairs of cloud node and edge that cannot communicate because one of the two cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then have no tunnels to edges, and their traffic passes through the connector.
      */
     private static List<Pair> unreachableViaConnector(
             Set<String> endpoints, Intent intent, NodePollResult poll) {

@@ -34,14 +34,12 @@ final class StatusDebouncer {
     private static final Duration UNKNOWN_DELAY = Duration.ofMinutes(2);
 
     /**
-     * The number of changes to an object that are written without delay before the rate limit
-     * applies.
+     * The rate limit for status writes to one object: a burst of four writes, then one write every five minutes.
      */
     private static final Rate WRITE_RATE = new Rate(1, 300, 4);
 
     /**
-     * The shorter write interval for a change of the Accepted condition, because a user has edited
-     * the object and is waiting for the result.
+     * The minimum time between status writes when the Accepted condition changes. It overrides the normal rate limit, because a user has edited the object and is waiting for the result.
      */
     private static final Duration ACCEPTED_INTERVAL = Duration.ofSeconds(10);
 

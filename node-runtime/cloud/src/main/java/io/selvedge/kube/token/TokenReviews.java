@@ -61,8 +61,8 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
                         .endSpec()
                         .build();
         var status = callExclusively(api -> api.tokenReviews().create(review)).getStatus();
-        // An authenticator that does not support audiences accepts the token but returns no
-        // audience.
+        // Check the returned audience too, because an authenticator that does not support audiences
+        // accepts the token regardless and returns no audience.
         if (!Objects.equals(status.getAuthenticated(), true)
                 || !status.getAudiences().contains(audience)) {
             throw new JoinRejectedException(
@@ -137,7 +137,8 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
         try {
             return request.apply(client());
         } catch (KubernetesClientException failed) {
-            close(); // The client's own token or the CA may have been rotated.
+            close(); // Reconnect on the next request, because the client's own token or the CA may
+                     // have been rotated.
             LOG.warn("failed to review a token: {}", ApiAccess.describe(failed));
             throw new IOException(
                     "failed to verify the token with Kubernetes (see the cloud"

@@ -28,8 +28,7 @@ public final class CniDriver implements Driver<Conflist> {
     public static final String FILE = "10-selvedge.conflist";
 
     /**
-     * The resource key reported when the conflist file or the IPAM script differs from what this
-     * driver would write.
+     * The placeholder resource key that {@link #observe} reports when the CNI configuration file or the IPAM script has unexpected content. It matches no planned resource, so reconciliation rewrites the files.
      */
     private static final String ALTERED_KEY = "conflist altered";
 
@@ -146,8 +145,7 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     /**
-     * Returns whether a pod address is outside all pod CIDRs. IPv6 addresses are ignored if the
-     * node has no IPv6 CIDR, because the pod still works over IPv4 after the host loses IPv6.
+     * Returns whether a pod address is outside all pod CIDRs of the node. Returns false for an IPv6 address if the node no longer has any IPv6 CIDR, because such a pod still works over IPv4.
      */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
         var family = ranges.stream().filter(cidr -> cidr.isV6() == pod.isV6()).toList();

@@ -31,8 +31,9 @@ final class ConflistJson {
                                         TreeMap::new,
                                         Collectors.mapping(
                                                 ConflistJson::range, Collectors.toList())));
-        // The bridge plugin rejects two IPv4 gateways on one bridge. The node agent assigns the
-        // gateway addresses anyway.
+        // Let the bridge plugin assign gateway addresses only if each IP family has one pod CIDR,
+        // because it rejects two IPv4 gateways on one bridge. The node agent assigns these
+        // addresses in any case.
         boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
         ipam.put("type", ipamPlugin.type());
@@ -100,8 +101,7 @@ final class ConflistJson {
     }
 
     /**
-     * Returns the host-local range for a pod CIDR, excluding the address reserved for the probe
-     * pod.
+     * Returns the address range that the host-local IPAM plugin may assign from a pod CIDR. The range excludes the address that is reserved for health probes.
      */
     private static SequencedMap<String, Object> range(Cidr cidr) {
         var range = new LinkedHashMap<String, Object>();

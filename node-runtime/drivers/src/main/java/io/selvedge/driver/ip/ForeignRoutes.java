@@ -38,8 +38,8 @@ final class ForeignRoutes {
                         .map(route -> cidr(text(route, "dst"), null, v6))
                         .toList();
         var podCidrs = List.copyOf(pods.podCidrs());
-        // The node also has the gateway addresses on its own device, and IPv6 creates a route for
-        // each address.
+        // Routes to the pod gateway addresses are not conflicts. The node also assigns these
+        // addresses to its own device, and the kernel adds a route for each IPv6 address.
         var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
         var jumps = new GotoRules(rules, v6);
@@ -73,8 +73,7 @@ final class ForeignRoutes {
     }
 
     /**
-     * Returns whether a rule or route matches a strict subset of one of the prefixes. An entry that
-     * matches a whole prefix also breaks the health probes, so the probes detect it.
+     * Returns whether a routing rule or route matches only a part of one of the prefixes. An entry that matches a whole prefix need not be reported here, because it also diverts the health probes, whose failure reveals the problem.
      */
     private static boolean matchesSubset(
             Map<String, Object> entry, String side, List<Cidr> prefixes, boolean v6) {

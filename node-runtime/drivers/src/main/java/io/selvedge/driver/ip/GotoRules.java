@@ -17,13 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the {@code goto} routing rules that make packets for the fabric skip foreign rules and
- * continue at Selvedge's first rule.
- *
- * <p>The kernel puts a rule that is added without a priority before all other rules, and
- * wg-quick(8) relies on that, so no fixed priority is safe. A goto rule is therefore placed just
- * before the first foreign rule, and exists only while there is a foreign rule.
- *
+ * Computes the {@code goto} routing rules that make packets for the fabric skip the rules of other programs and continue at Selvedge's first rule.
+ * <p>A fixed priority cannot guarantee that Selvedge's rules come first. Programs such as wg-quick(8) add rules without a priority, and the kernel inserts those before the existing rules. A goto rule is therefore placed just before the first foreign rule, and exists only while there is a foreign rule.
  * @param rules the output of {@code ip -j -d rule show} for one address family
  */
 record GotoRules(List<Map<String, Object>> rules, boolean v6) {
@@ -34,8 +29,7 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
     }
 
     /**
-     * Returns the observed {@link IpResource.Precedence} resources: protected prefixes whose goto
-     * rules are correct, and other prefixes that have a leftover goto rule.
+     * Returns one {@link IpResource.Precedence} for each fabric prefix that has exactly the {@code goto} routing rules that it needs to bypass other programs' rules. A prefix with a missing or outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is no longer planned but still has a goto rule is included, so that reconciliation deletes the rule.
      */
     Stream<IpResource> precedences() {
         var protectedPrefixes = protectedPrefixes();
@@ -60,8 +54,7 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
     }
 
     /**
-     * Returns whether packets for the fabric are evaluated against a foreign rule before they reach
-     * the rule for the path routing table.
+     * Returns whether another program's routing rule can divert packets for the fabric. That is the case if it comes before Selvedge's rule for the tunnel routes and no {@code goto} rule skips it.
      */
     boolean isReached(Map<String, Object> rule) {
         long priority = number(rule, "priority");

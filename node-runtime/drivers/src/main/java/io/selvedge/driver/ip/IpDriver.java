@@ -159,8 +159,9 @@ public final class IpDriver implements Driver<IpResource> {
         batch(batch.devices());
         var earlyFixes = linkFixes(links);
         if (!earlyFixes
-                .isEmpty()) { // Failures here must not block the fail-closed routes. They are
-            // reported by the final repair step.
+                .isEmpty()) { // Ignore errors here, so that they do not prevent adding the routes
+                              // that block unencrypted traffic. repairDevices() retries these fixes
+                              // and reports errors.
             commands.attempt(
                     Map.of(),
                     String.join("\n", earlyFixes) + "\n",
@@ -185,7 +186,8 @@ public final class IpDriver implements Driver<IpResource> {
         if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6 + "="))) {
             keepRouterAdvertisements();
         }
-        // A device that does not exist yet will get the default sysctl values.
+        // Skip the sysctls of devices that do not exist yet. Such a device gets the default values
+        // when it is created.
         var absent =
                 forwarders.stream()
                         .filter(device ->
@@ -253,8 +255,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Reports foreign routes, foreign rules and misattached veths that affect only some pods, which
-     * the health probes may not detect.
+     * Describes a conflict that breaks connectivity for only some pods, or returns null if there is none. Such a conflict is a route or routing rule of another program, or a pod's veth on a different bridge. Health probes can miss it, because they use only one address per pod CIDR.
      */
     @Override
     public @Nullable String findConflict() throws IOException {
@@ -288,9 +289,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Returns the foreign routes that override managed routes in the path routing table. An empty
-     * table does not exist, and ip(8) then fails with partial output, so a failure is treated as no
-     * routes.
+     * Returns the routes of other programs that override Selvedge's routes in its routing table for tunnel paths. A failure of ip(8) is treated as an empty result, because ip(8) fails if the table has no routes.
      */
     private List<String> overridingRoutes(String family) throws IOException {
         var table = Integer.toString(HostConfig.PATH_TABLE);
@@ -324,8 +323,7 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Applies the routing rule changes of one address family and then updates the goto rules, which
-     * depend on all other rules.
+     * Applies the routing rule changes of one address family. Then recomputes the {@code goto} rules that let fabric traffic skip other programs' rules, because their priorities depend on all other rules.
      */
     private void applyRules(List<String> lines, Diff<IpResource> diff, boolean v6)
             throws IOException {

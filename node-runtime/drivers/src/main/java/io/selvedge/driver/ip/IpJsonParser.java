@@ -101,8 +101,7 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns the probe pod if both ends of its veth are up. Its pod CIDRs are read from the
-     * interface alias.
+     * Returns the probe pod, the network namespace that answers health probes, if both ends of its veth are up. Its pod CIDRs are read from the interface alias.
      */
     static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
         return links.stream()
@@ -227,8 +226,7 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns the managed routes to edge pods, from the same listing as {@link #routes}. A route
-     * that has lost its source address is reported as unreachable, so that it is replaced.
+     * Returns Selvedge's routes to edge pods, from {@code ip -j -d route show table all proto 83}. A route that has lost its source address is reported as an unreachable route. It then differs from the planned route, so reconciliation replaces it.
      */
     static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
@@ -240,8 +238,7 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns the managed uplink routes, from the same listing as {@link #routes}. A route that has
-     * lost its source address is omitted, so that it is replaced.
+     * Returns Selvedge's routes through the host's uplinks, from {@code ip -j -d route show table all proto 83}. A route that has lost its source address is omitted, so that reconciliation treats it as missing and installs it again.
      */
     static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
@@ -320,8 +317,7 @@ final class IpJsonParser {
     }
 
     /**
-     * Returns the managed path routes and probe routes, from {@code ip -j route show table all
-     * proto 83}.
+     * Returns Selvedge's routes for pod traffic over healthy tunnel paths and its routes for health probes, from {@code ip -j route show table all proto 83}.
      */
     static Stream<IpResource> paths(List<Map<String, Object>> routes) {
         return routes.stream()

@@ -52,8 +52,7 @@ public final class KernelMonitor implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The minimum healthy run time of an event source. A source that exits sooner is restarted only
-     * after the same amount of time.
+     * The minimum time for which a source of kernel events, such as {@code ip monitor}, is expected to run. If it exits sooner, its restart is delayed by this duration to avoid a crash loop.
      */
     private static final Duration MIN_UPTIME = Duration.ofMinutes(2);
 
@@ -109,8 +108,7 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     /**
-     * Returns the throttle for changes of foreign rules, which are rare on most hosts and constant
-     * on some. It allows 11 notifications five seconds apart, and then one every two minutes.
+     * Returns the rate limiter for notifications that another program has changed routing or firewall rules. Such changes are rare on most hosts but constant on some. The limiter allows a burst of 11 notifications five seconds apart, and then one every two minutes.
      */
     static Throttle foreignRuleThrottle() {
         return new Throttle(new Rate(1, 120, 11), new Rate(1, 5, 1));

@@ -13,11 +13,8 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Manages the network namespace of a node's probe pod, from which health probes are sent. Like the
- * namespace of a real pod, it is named and connected to the CNI bridge by a veth pair.
- *
- * <p>The pod CIDRs are written to the veth's alias as the last step, so a partially created
- * namespace is detected and recreated.
+ * Manages a node's "probe pod", a network namespace without containers that is used for health probes. Like the namespace of a real pod, it is connected to the CNI bridge by a veth pair.
+ * <p>As the last step of creation, the pod CIDRs are written to the veth's alias. A missing alias therefore identifies a partially created namespace, which is then recreated.
  */
 public record ProbeNamespace(CommandRunner commands, String name) {
     static final String ALIAS_PREFIX = "selvedge-probe:";
@@ -31,8 +28,7 @@ public record ProbeNamespace(CommandRunner commands, String name) {
     }
 
     /**
-     * Returns whether the probe pod still has its routes, and therefore its addresses. This must be
-     * polled, because the host receives no kernel events from inside the namespace.
+     * Returns whether the network namespace for health probes still has its routes. The routes also prove that its addresses exist, because deleting an address deletes its routes. This must be polled, because the host receives no kernel events from inside the namespace.
      */
     boolean isIntact(ProbePod pod) throws IOException {
         var listed =
@@ -66,7 +62,8 @@ public record ProbeNamespace(CommandRunner commands, String name) {
                             .formatted(address, cidr.length(), cidr.isV6() ? " nodad" : ""));
             lines.add(
                     "route replace default via "
-                            + cidr.gateway()); // the first CIDR of each family wins
+                            + cidr.gateway()); // The CIDRs are iterated in reverse, so the first
+                                               // CIDR of each family sets the final default route.
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
         var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));

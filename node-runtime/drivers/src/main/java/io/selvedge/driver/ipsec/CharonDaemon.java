@@ -57,14 +57,15 @@ public final class CharonDaemon {
     private volatile long unresponsiveSince;
 
     /**
-     * The number of times this daemon has hung. The next field is the count of {@link #predecessor}
-     * at the last health check.
+     * The number of times that this IKE daemon was killed because it had stopped responding. {@link #predecessorHangCount} is the same count for {@link #predecessor}, as of the last health check.
      */
     private final AtomicInteger hangCount = new AtomicInteger();
 
     private volatile int predecessorHangCount;
 
-    /** Whether a daemon has been running, in which case the next start is reported as a restart. */
+    /**
+     * Whether the IKE daemon is known to have been running. If so, a later start is reported as a restart instead of a first start.
+     */
     private volatile boolean hasRun;
 
     /** Checks whether the most recently seen daemon process still has its tunnel device. */
@@ -204,8 +205,7 @@ public final class CharonDaemon {
     }
 
     /**
-     * Ensures that the daemon that must start first is running, and returns the error if it is not.
-     * Such an error only prevents this daemon from starting.
+     * Ensures that the IKE daemon that must start before this daemon is running. Returns the error if it cannot be started, and otherwise null. The error is returned instead of thrown, because it does not affect this daemon if it is already running.
      */
     private @Nullable IOException checkPredecessor() {
         if (predecessor != null) {
@@ -221,8 +221,7 @@ public final class CharonDaemon {
     }
 
     /**
-     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs, which
-     * determines its CPU scheduling policy.
+     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. While this number grows quickly, a daemon that encrypts in userspace is switched to the SCHED_BATCH scheduling policy.
      */
     void recordPacketCount(long packets) {
         try {
@@ -249,8 +248,7 @@ public final class CharonDaemon {
     }
 
     /**
-     * Returns whether the daemon needs a health check before it is called: it has lost its device,
-     * or the daemon that starts before it has hung, possibly for a reason that affects both.
+     * Returns whether the IKE daemon needs a health check before the next VICI call. That is the case if it has lost its tunnel device. It is also the case if the daemon that starts before it has hung, because the same cause may have hung this daemon.
      */
     boolean needsHealthCheck() {
         return !isIntact()
@@ -258,8 +256,7 @@ public final class CharonDaemon {
     }
 
     /**
-     * Returns whether the running daemon still has its tunnel device and uses the configured ESP
-     * backend. The result is cheap to recompute, because it is needed every second.
+     * Returns whether the running daemon still has its tunnel device and uses the configured ESP backend. Also returns true if no daemon is running. This method is called every second, so it caches a cheap check for the current daemon process.
      */
     private boolean isIntact() {
         if (deviceCheck.getAsBoolean()) {

@@ -238,9 +238,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     /**
-     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA
-     * is established. An IKE SA whose traffic selectors the peer has narrowed is deleted first,
-     * because the daemon would mistake its CHILD_SA for the requested CHILD_SA.
+     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA is established.
+     * <p>If the peer accepted an earlier CHILD_SA with narrower traffic selectors than requested, its IKE SA is deleted first. Otherwise the daemon would consider the narrower CHILD_SA to be the requested CHILD_SA and would not negotiate it again.
      */
     @Override
     public void initiate(IpsecResource.Connection connection) throws IOException {

@@ -20,8 +20,7 @@ record CharonLog(CharonSettings settings) {
     private static final Logger LOG = LoggerFactory.getLogger(CharonLog.class);
 
     /**
-     * The log size in bytes above which the log is truncated. The next constant is the size that is
-     * retained.
+     * The size in bytes above which the IKE daemon's log is truncated to its last {@link #RETAINED_BYTES} bytes.
      */
     static final int MAX_LOG_BYTES = 8 << 20;
 

@@ -25,11 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores the routing rule of an IKE daemon and the routes in its table, because the daemon does
- * not notice when they are deleted.
- *
- * <p>Path routes normally take precedence; the daemon's routes forward traffic when the path routes
- * are missing and the node agent is not running. Uses ip(8). Thread-safe.
+ * Restores the routing rule of an IKE daemon and the routes in its table, because the daemon does not notice when they are deleted.
+ * <p>These routes are a fallback. Traffic normally follows the routes that the node agent installs for healthy paths. It uses the daemon's routes if the agent's routes are lost while the agent is not running. Uses ip(8). Thread-safe.
  */
 public final class CharonRouting {
     private static final Logger LOG = LoggerFactory.getLogger(CharonRouting.class);
@@ -37,8 +34,7 @@ public final class CharonRouting {
     private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
 
     /**
-     * The delays before the follow-up checks. They are needed because a command can fail, an SA
-     * listing can miss a CHILD_SA, and the daemon does not confirm that it has installed a route.
+     * The delays before the two repeated checks of the IKE daemon's routes. One check is not enough, because a command can fail, an SA listing can miss a CHILD_SA, and the daemon does not confirm that it has installed a route.
      */
     private static final List<Duration> RECHECK_DELAYS =
             List.of(Duration.ofSeconds(3), Duration.ofSeconds(6));
@@ -48,8 +44,7 @@ public final class CharonRouting {
     private final Consumer<String> onRepair;
 
     /**
-     * Whether the routing state must be checked. Initially true, because no events were received
-     * while the node agent was not running.
+     * Whether the IKE daemon's routes and routing rule must be checked. Initially true, because they may have been deleted while the node agent was not running.
      */
     private final AtomicBoolean checkRequested = new AtomicBoolean(true);
 
@@ -70,8 +65,7 @@ public final class CharonRouting {
     }
 
     /**
-     * Marks the daemon's routing state as possibly incomplete. The state is checked the next time
-     * that the daemon's SAs are listed, and twice more after that.
+     * Requests a check for deleted routes or a deleted routing rule of the IKE daemon. The check runs the next time that the daemon's SAs are listed, and twice more after that.
      */
     public void requestCheck() {
         checkRequested.set(true);
@@ -188,8 +182,7 @@ public final class CharonRouting {
     }
 
     /**
-     * Prompts the daemon to reinstall its routes by briefly adding an address to the tunnel device.
-     * This way the daemon still owns the routes and removes each with its CHILD_SA.
+     * Makes the IKE daemon reinstall its routes, by briefly adding an address to the tunnel device; the daemon reinstalls routes after any address change. The routes are not added directly, because the daemon would not delete them when their CHILD_SAs are deleted.
      */
     private void triggerReinstall() throws IOException {
         var script =

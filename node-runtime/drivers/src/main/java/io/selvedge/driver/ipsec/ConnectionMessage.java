@@ -19,7 +19,9 @@ final class ConnectionMessage {
     private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
     private static final int REKEY_SECONDS = 4 * 3600;
 
-    /** The bit fields of a reqid for userspace ESP. The low 16 bits identify the peer. */
+    /**
+     * The high bits of the IPsec request id (reqid) of a CHILD_SA for this node's own traffic, with userspace ESP. The rest of a reqid consists of a checksum of the traffic selectors and 16 bits that identify the peer.
+     */
     private static final int REQID_OWN = 0x8000_0000;
 
     private static final int REQID_RELAYED = 0xc000_0000;
@@ -88,12 +90,8 @@ final class ConnectionMessage {
     }
 
     /**
-     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the
-     * connection name.
-     *
-     * <p>The offset makes the IKE settings of connections differ. Charon reuses an IKE SA that has
-     * equal settings, so a connection that differs only in its traffic selectors would get its
-     * CHILD_SA inside the old connection's IKE SA and be deleted with it.
+     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the connection name.
+     * <p>The offset gives connections different IKE settings, which stops charon from sharing one IKE SA between them. Otherwise a replacement connection that changes only the traffic selectors would reuse the old connection's IKE SA. Its CHILD_SA would then be lost when that IKE SA is deleted.
      */
     static int rekeySeconds(String name) {
         return REKEY_SECONDS + Math.floorMod(name.hashCode(), 1800);
@@ -108,8 +106,7 @@ final class ConnectionMessage {
     }
 
     /**
-     * Builds the CHILD_SA configurations of a connection. The daemon must not restart the transit
-     * CHILD_SA by itself, because the newest CHILD_SA would receive all traffic.
+     * Builds the CHILD_SA configurations of a connection: the main CHILD_SA and, optionally, a second CHILD_SA for relayed traffic. The daemon is not allowed to restart the second CHILD_SA by itself. When several CHILD_SAs cover the same traffic, the newest receives all of it, so an automatic restart would move the traffic to a different relay.
      */
     private static ViciMessage children(
             Connection connection, CharonSettings daemon, EspBackend esp) {

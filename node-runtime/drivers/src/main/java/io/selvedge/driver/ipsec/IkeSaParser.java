@@ -78,8 +78,7 @@ final class IkeSaParser {
     }
 
     /**
-     * Returns whether an IKE SA has a CHILD_SA, other than the transit CHILD_SA, whose traffic
-     * selectors do not match the connection.
+     * Returns whether an IKE SA has a CHILD_SA whose traffic selectors do not match the connection. The connection's separate CHILD_SA for relayed traffic is not checked.
      */
     static boolean hasMismatchedChild(ViciMessage sa, IpsecResource.Connection connection) {
         return sa.section("child-sas").sections().values().stream()

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IkeWorkerClient implements Driver<IpsecResource> {
     /**
-     * The resource key reported for a daemon that has nothing loaded. No plan contains this key, so
-     * reconciliation removes the daemon.
+     * The placeholder resource key that {@link #observe} reports for a worker IKE daemon without any keys or connections. The key is never part of the desired state, so reconciliation tries to remove it, which stops the daemon.
      */
     private static final String IDLE_KEY = "idle worker";
 
@@ -84,8 +83,7 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
     }
 
     /**
-     * Starts all worker daemons before any is configured, because edges abandon a worker that stays
-     * unresponsive for long.
+     * Starts all of the connector's worker IKE daemons before connections are loaded into any of them. Starting a later worker could otherwise be delayed, and edges stop using a worker that does not respond for long.
      */
     private void startAll() throws IOException {
         lastWorker.allowStart();
@@ -118,8 +116,7 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
     }
 
     /**
-     * Returns the daemon's client, or null while the daemon is unresponsive. Skipped operations are
-     * requested again later.
+     * Returns the client for the worker's IKE daemon, or null while the daemon is unresponsive. On null, the caller skips its rekey or terminate operation, which is requested again later.
      */
     @Nullable IpsecBackend clientIfResponsive() {
         return unresponsive ? null : client;

@@ -8,24 +8,19 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The address lists that make a responder connection accept IKE from any remote address on any
- * local address.
- *
- * <p>For each IKE_SA_INIT, strongSwan sorts all connections by how closely their addresses match,
- * which takes quadratic time for connections that match equally well. Later connections therefore
- * express the same wildcard with longer prefixes. They rank as a closer match and are compared only
- * with connections of the same rank.
- *
+ * The address lists that make a responder connection accept IKE from any remote address on any local address.
+ * <p>For each IKE_SA_INIT, strongSwan sorts all connections by how closely their addresses match. Sorting takes quadratic time in the number of connections that match equally well. To limit that number, connections are split into groups (ranks). Each group writes "any address" with a different prefix length, such as {@code 0.0.0.0/1} plus {@code 128.0.0.0/1}, so different groups never match equally well.
  * @param local the value of {@code local_addrs}
  * @param remote the value of {@code remote_addrs}
  */
 record WildcardAddress(List<String> local, List<String> remote) {
-    /** The number of connections that share one rank, and therefore the same wildcard prefixes. */
+    /**
+     * The number of connections in one group (rank) that writes "any address" with the same prefixes. Small groups speed up strongSwan's sorting of the connections that match an IKE request.
+     */
     static final int CONNECTIONS_PER_RANK = 256;
 
     /**
-     * The highest rank. Above it, matching the additional prefixes would cost as much time as the
-     * ranking saves.
+     * The highest group number (rank) for connections that accept any address. Higher ranks need more prefixes to express "any address". Above this rank, strongSwan would spend as much time matching those prefixes as the grouping saves in sorting.
      */
     static final int MAX_RANK = 7;
 

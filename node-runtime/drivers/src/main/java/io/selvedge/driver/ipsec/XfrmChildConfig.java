@@ -33,8 +33,7 @@ final class XfrmChildConfig {
     private static final int DECRYPTED_BIT = 0x1000;
 
     /**
-     * The number of distinct peer marks, which all fit below the mark bit that the packet filter
-     * sets.
+     * The number of distinct packet marks that identify relaying peers. The values remain below 0x800, because the packet filter uses that bit.
      */
     private static final int PEER_MARK_COUNT = 0x7ff;
 
@@ -52,8 +51,9 @@ final class XfrmChildConfig {
             SortedSet<Cidr> remote,
             int interfaceId) {
         boolean relays = remote.stream().noneMatch(XfrmChildConfig::isSingleAddress);
-        // Identical policies of two relaying peers must share a reqid. All other peers get distinct
-        // reqids, which separates peers that share a NAT.
+        // Relaying peers all use the same reqid, because the kernel requires this for their
+        // identical policies. Every other peer gets its own reqid, so that the SAs of peers that
+        // share a NAT address are not confused.
         child.put("reqid", Long.toString(relays ? interfaceId : checksum(connection.remoteId())))
                 .put("if_id_in", Integer.toString(interfaceId))
                 .put("if_id_out", Integer.toString(interfaceId));
@@ -73,8 +73,7 @@ final class XfrmChildConfig {
     }
 
     /**
-     * Returns the peer's mark number, from 1 to 2047. It is derived from the peer's fabric address,
-     * which is allocated sequentially.
+     * Returns the packet mark number, from 1 to 2047, that identifies a relaying peer. It is derived from the peer's fabric address. These addresses are allocated sequentially, so different peers rarely get the same number.
      */
     private static int peerMark(Connection connection) {
         long sum =

@@ -55,9 +55,7 @@ public final class Netlink implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = 256 << 20;
 
     /**
-     * A single downcall handle for all libc functions, because each distinct signature generates
-     * classes that use memory on an edge node. This works because 64-bit Linux passes all these
-     * arguments in registers.
+     * The one native method handle through which all libc functions are called. Sharing it saves memory on edge nodes, because the JVM generates classes for each distinct native signature. One signature fits all the functions, because 64-bit Linux passes their arguments in registers and ignores unused ones.
      */
     @SuppressWarnings("restricted") // the JVM is started with native access enabled
     private static final MethodHandle DOWNCALL =
@@ -153,8 +151,8 @@ public final class Netlink implements AutoCloseable {
         int errno = 0;
         boolean ended = false;
         boolean interrupted = false;
-        // Stop only at the second failed read, because the kernel reports an overrun before
-        // delivering the queued messages.
+        // Stop only at the second failed read. After a receive buffer overflow, the first read
+        // fails even though messages are still queued.
         for (int emptyReads = 0; emptyReads < 2; ) {
             var datagram = receive(MSG_DONTWAIT);
             emptyReads += datagram == null ? 1 : 0;

@@ -17,12 +17,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores a fingerprint of the filter table in a file just after the table is written, to detect
- * later changes.
- *
- * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing
- * rather than with the source script. If the fingerprint is missing, the table is replaced once
- * more, which drops no packets.
+ * Stores a fingerprint of the packet filter's nftables table in a file just after the table is written, to detect later changes by other programs.
+ * <p>The fingerprint covers nft's listing of the table rather than the source script, because each nft version prints rules differently. If the file is missing, the table is treated as changed and is rewritten. That is harmless, because the table is replaced atomically.
  */
 final class FilterFingerprint {
     /**

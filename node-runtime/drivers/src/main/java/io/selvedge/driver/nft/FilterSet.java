@@ -22,7 +22,9 @@ enum FilterSet {
     CLOUD(7, 1),
     OPEN(8, 1);
 
-    /** The number that identifies this set in the bookkeeping set of covered elements. */
+    /**
+     * The number that identifies this set in the nftables bookkeeping set, which records planned elements that overlap other elements (see {@link IntervalCover}).
+     */
     final int code;
 
     final int sides;

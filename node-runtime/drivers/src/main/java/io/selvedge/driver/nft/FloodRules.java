@@ -12,11 +12,8 @@ import java.util.SequencedMap;
 import java.util.function.Function;
 
 /**
- * Generates the nftables chains that rate-limit senders that exceed the rate of any well-behaved
- * node; part of {@link NftRules}.
- *
- * <p>An update of a full set aborts the rule. A sender that does not fit into a set is therefore
- * not limited, or is dropped without being recorded.
+ * Generates the nftables chains that rate-limit senders that exceed the rate of any well-behaved node; part of {@link NftRules}.
+ * <p>Senders are tracked in nftables sets of limited size, and the kernel skips the rest of a rule that tries to add to a full set. If a set that tracks rates is full, additional senders are therefore not limited. If the set that records offenders is full, their packets are still dropped but are not counted per sender.
  */
 final class FloodRules {
     /** The name of the sets in which the kernel counts dropped packets per sender for an hour. */

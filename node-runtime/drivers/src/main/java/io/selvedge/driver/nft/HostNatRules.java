@@ -28,8 +28,7 @@ public record HostNatRules(String script) implements Resource {
     static final String DELETE_SCRIPT = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
 
     /**
-     * The nftables matches for packets that would leave with a non-pod source address, which edges
-     * do not know. The first matches packets that kube-proxy has marked for masquerading.
+     * The nftables matches for packets to remote pods that need SNAT because their source would not be a pod address. Edges have no routes back to such addresses. The first match selects packets that kube-proxy has marked for masquerading.
      */
     private static final List<String> NON_POD_MATCHES =
             List.of(
@@ -98,8 +97,8 @@ public record HostNatRules(String script) implements Resource {
                             "%s daddr @far_%1$s %s snat %1$s to %s;"
                                     .formatted(ip, match.replace("IP", ip), sender));
                 }
-                // Flannel masquerades all forwarded traffic. Only the first SNAT applies, so a
-                // no-op SNAT preserves the source.
+                // Flannel would masquerade this forwarded traffic. Only the first SNAT rule applies
+                // to a connection, so translating the source address to itself prevents that.
                 for (var transitMatch :
                         List.of("oifname " + tunnels, "IP saddr @far_IP IP daddr @pods_IP")) {
                     snatRules.append(

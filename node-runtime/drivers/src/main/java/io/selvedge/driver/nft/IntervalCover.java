@@ -38,8 +38,7 @@ record IntervalCover(SortedSet<FilterElement> installed, SortedSet<FilterElement
     }
 
     /**
-     * Reconstructs the planned elements from the kernel state. If part of a covered element was
-     * removed, that element is omitted and its remaining parts are returned as separate elements.
+     * Reconstructs the planned filter elements, which may overlap, from the non-overlapping elements in the kernel. If another program has deleted one piece of a planned element, that element is omitted, so that reconciliation adds it again. Its remaining pieces are returned as separate elements.
      */
     SortedSet<FilterElement> planned() {
         var index = new ElementIndex();

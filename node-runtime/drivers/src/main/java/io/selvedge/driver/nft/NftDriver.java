@@ -32,8 +32,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             List.of("nft", "-j", "list", "counters", "table", "inet", "selvedge");
 
     /**
-     * The resource key reported when the chains do not match their fingerprint, or no fingerprint
-     * was recorded.
+     * The placeholder resource key that {@link #observe} reports when the filter's chains differ from the recorded fingerprint, or no fingerprint exists. It matches no planned resource, so reconciliation rewrites the table.
      */
     private static final String ALTERED_KEY = "skeleton altered";
 

@@ -39,8 +39,7 @@ final class NftElements {
     }
 
     /**
-     * Parses an entry of the bookkeeping set of covered elements, which consists of the set code
-     * followed by the address and length of each prefix.
+     * Parses an entry of the bookkeeping set that records planned filter elements that overlap other elements. An entry consists of the code of the element's {@link FilterSet}, followed by the address and length of each prefix.
      */
     static FilterElement covered(Object element) {
         var part = sides(element).stream().map(Object::toString).toList();

@@ -41,9 +41,7 @@ final class NftRules {
             Files.exists(Path.of("/proc/sys/net/core/xfrm_acq_expires"));
 
     /**
-     * The packet mark for packets that were routed to a tunnel device. After an XFRM interface, a
-     * packet traverses postrouting again before it is encrypted, with the uplink as its output
-     * device. The mark distinguishes it from a packet captured by a foreign VPN.
+     * The packet mark for packets that were routed to a tunnel device. With kernel IPsec, such a packet passes the postrouting hook a second time, still unencrypted and now addressed to the physical output device. The mark lets the filter accept it there, while still dropping packets that another program's IPsec policy has captured.
      */
     private static final String TUNNEL_MARK = "0x800";
 
@@ -172,8 +170,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that checks packets translated from the pod gateway to the host's own
-     * address, using their original addresses.
+     * Renders the chain for packets that were sent to this node's pod gateway address and translated (DNAT) to the host's own address. The chain accepts a packet if its addresses before the translation are an allowed pair.
      */
     private void hostNatChain() {
         chain(
@@ -183,9 +180,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that checks Service traffic by its translated addresses, as they appear on
-     * the wire. The first packet of a connection has not yet had the SNAT that a tunnel requires,
-     * so it is checked by its destination only.
+     * Renders the chain that authorizes Service traffic by its addresses after NAT. The first packet of a connection reaches this chain before SNAT, so its final source address is not known yet. That packet is therefore checked by its destination only.
      */
     private void serviceChain() {
         var tunnels = names(skeleton.tunnelDevices());
@@ -217,8 +212,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the main policy chain. In addition to the allowed pairs, it lets local pods connect
-     * to unprotected addresses, and lets unprotected addresses reply and reach published ports.
+     * Renders the main policy chain of the packet filter. It accepts traffic between prefixes that are allowed to communicate. It also lets local pods connect to addresses outside the fabric, and lets such addresses reply and reach published ports.
      */
     private void policyChain() {
         var lines = new ArrayList<String>();
@@ -251,9 +245,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that drops packets between addresses that may not communicate, and counts
-     * them by prefix pair. A full set aborts only the counting rule, so the packet is always
-     * dropped.
+     * Renders the chain that drops packets between addresses that may not communicate, and counts them per pair of prefixes. Counting and dropping are separate rules, so a packet is dropped even if the set of counters is full.
      */
     private void deniedChain() {
         chain(
@@ -267,8 +259,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that accepts control traffic between fabric addresses. A packet from an
-     * allowed TCP source port cannot open a new connection.
+     * Renders the chain that accepts control traffic between the fabric addresses of nodes. TCP replies are recognized by their source port. Initial SYN packets are excluded from that rule, so that a sender cannot reach other ports by choosing an allowed source port.
      */
     private void fabricChain() {
         var lines = new ArrayList<String>();
@@ -310,6 +301,7 @@ final class NftRules {
                                 forBothFamilies(
                                         "IP saddr @ownN counter name \"spoof_dropped\" drop")));
         if (skeleton.asymmetric()) {
+            // Disable connection tracking for relayed TCP, whose replies may take a different path.
             // Conntrack marks a connection as invalid if it sees only one direction, and kube-proxy
             // drops invalid packets.
             skeleton.tunnelDevices()
@@ -380,9 +372,7 @@ final class NftRules {
     }
 
     /**
-     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to
-     * 4500. It runs before conntrack, so the host's firewall opens for the IKE daemon's port just
-     * as the NAT does.
+     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to 4500, the IKE daemon's port. The chain runs before conntrack, so conntrack records the flow with port 4500. A stateful firewall on the host then accepts the peer's IKE packets as replies, as the NAT router does.
      */
     private void natTraversalChain() {
         var from = "udp sport " + HostConfig.PUNCH_PORT;

@@ -41,8 +41,7 @@ final class NftScript {
     private NftScript() {}
 
     /**
-     * Returns the name of the bookkeeping set that records the covered elements of an address
-     * family (see {@link IntervalCover}). No rule refers to this set.
+     * Returns the name of the bookkeeping set that records planned filter elements that overlap other elements (see {@link IntervalCover}). The set exists only so that the plan can be read back, and no rule refers to it.
      */
     static String coveredSet(boolean v6) {
         return v6 ? "covered6" : "covered4";
@@ -149,7 +148,8 @@ final class NftScript {
                         text.append(
                                 TIMEOUT_SET_FORMAT.formatted(
                                         name, family, key, FloodLimits.MAX_SENDERS, seconds));
-        // An element may expire once its sender has been idle long enough to have a full burst.
+        // A sender's entry expires once the sender has been idle long enough for its token bucket
+        // to be full again.
         declareSet.accept("gossip", FloodLimits.NFT_GOSSIP.refillSeconds() + 1);
         declareSet.accept("reports", FloodLimits.NFT_REPORTS.refillSeconds() + 1);
         declareSet.accept("others", FloodLimits.NFT_OTHER.refillSeconds() + 1);

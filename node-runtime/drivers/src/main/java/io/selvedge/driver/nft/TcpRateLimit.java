@@ -18,12 +18,13 @@ import java.util.stream.Collectors;
  */
 enum TcpRateLimit {
     /**
-     * The limit for new connections, each of which costs a TLS handshake. SYN-ACK packets are
-     * counted, so connection attempts while the JVM is down do not use up the allowance.
+     * The rate limit for new TCP connections, each of which costs a TLS handshake. It counts outgoing SYN-ACK packets instead of incoming SYN packets. Failed connection attempts while the JVM is down therefore do not use up a sender's allowance.
      */
     CONNECTIONS(FloodLimits.TCP_CONNECTIONS),
     SEGMENTS(FloodLimits.TCP_SEGMENTS),
-    /** The limit for bytes. The burst size fits two Akka Artery frames of maximum size. */
+    /**
+     * The rate limit for TCP bytes per sender. The burst size fits two Akka Artery frames of maximum size.
+     */
     OCTETS(FloodLimits.TCP_BYTES);
 
     /**

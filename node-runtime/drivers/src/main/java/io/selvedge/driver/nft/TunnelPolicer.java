@@ -35,9 +35,7 @@ public final class TunnelPolicer {
     public static final String TABLE = "inet selvedge-brake";
 
     /**
-     * The rate of dropped UDP datagrams or of echo requests above which a throttled node is
-     * considered to be still flooding. The packet filter cannot detect this, because it sees too
-     * few packets of a throttled tunnel.
+     * The rate of dropped UDP datagrams or of echo requests, per second, above which a throttled node is considered to be still flooding. The rate is measured by the throttling rules, because they drop most of the flood before the packet filter can count it.
      */
     private static final int STILL_FLOODING_PER_SECOND = 40;
 
@@ -133,13 +131,12 @@ public final class TunnelPolicer {
     }
 
     /**
-     * Returns the busy nodes whose drop counters have changed since the last query. The packet
-     * filter never drops packets from a well-behaved node.
+     * Returns the nodes that are flooding this node: those of the given high-traffic nodes for which the packet filter's rate limits have dropped packets since the last query. A well-behaved node never exceeds these limits.
      */
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
-        if (!hasBaseline) { // Record a baseline, because the sets retain counts for an hour,
-            // including
-            // floods that a previous process handled.
+        if (!hasBaseline) { // Read the initial drop counts first. The kernel retains them for an
+                            // hour, so they may include old floods that a previous process has
+                            // already handled.
             dropped.putAll(exceeded(false));
             dropped.putAll(exceeded(true));
             hasBaseline = true;

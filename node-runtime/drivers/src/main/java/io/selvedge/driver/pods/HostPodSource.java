@@ -19,12 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the pods on this host from the best available source: a container runtime or else the CNI
- * result cache, supplemented by the kubelet.
- *
- * <p>A source is trusted only if it knows a sandbox that has an address lease in Selvedge's
- * network, or if there are no leases. Otherwise an unrelated runtime, such as Docker's containerd,
- * would make all pods appear to be gone.
+ * Lists the pods on this host from the best available source: a container runtime or else the CNI result cache, supplemented by the kubelet.
+ * <p>A source is used only if it knows at least one pod sandbox that has an IP address from Selvedge, or if no addresses are assigned. This check excludes an unrelated runtime, such as Docker's containerd, whose empty list would make all pods appear to be gone.
  */
 public final class HostPodSource implements PodSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostPodSource.class);
@@ -64,8 +60,9 @@ public final class HostPodSource implements PodSource {
                 return withKubeletData("the runtime", sandboxes);
             }
             if (sandboxes == null && runtime.equals(trustedRuntime)) {
-                return null; // The trusted runtime is restarting, and the other sources are less
-                // complete.
+                return null; // The runtime that was used before is probably restarting. Report the
+                             // pods as unknown instead of falling back to a source with less
+                             // information.
             }
         }
         var sandboxes = attempt(results::read);

@@ -49,8 +49,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     abstract String text(JsonView answer);
 
     /**
-     * Formats what the final response adds to the preliminary response. Returns an empty string if
-     * nothing has changed.
+     * Formats the differences between the quick first response and the final response, which includes slow nodes. Returns an empty string if nothing has changed.
      */
     abstract String formatUpdate(JsonView first, JsonView last);
 
@@ -60,8 +59,7 @@ abstract class ConnectivityCommand implements Callable<Integer> {
     }
 
     /**
-     * Configures this command from fast-path arguments, as picocli would have, and returns the
-     * action that runs it.
+     * Configures this command from arguments that were parsed without picocli to save startup time, and returns the action that runs the command.
      */
     final FastPathArgs.Action answer(FastPathArgs arguments) {
         from = arguments.nodes().getFirst();
@@ -107,7 +105,9 @@ abstract class ConnectivityCommand implements Callable<Integer> {
                         .allMatch(direction -> direction.text("problem").isEmpty());
     }
 
-    /** Returns the response with the record subjects of both nodes replaced by the node names. */
+    /**
+     * Returns the response with the internal identifiers (subjects) of the two nodes replaced by their names.
+     */
     private static JsonView withNodeNames(JsonView answer) {
         var subjects = answer.texts("subjects");
         return answer.mapStrings(text ->

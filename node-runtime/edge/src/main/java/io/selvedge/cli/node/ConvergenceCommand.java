@@ -27,9 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "convergence",
         description = {
-            "Show configuration propagation latency per site and list out-of-date"
-                    + " nodes. Latency is measured until a change is applied to the kernel"
-                    + " and until the tunnels are healthy again.",
+            "Show how long configuration changes take to reach each site, and list" + " out-of-date nodes. Two times are shown: until a change is applied to" + " the kernel, and until the tunnels are healthy again.",
             "With CHANGE, show which nodes have applied that change. On an edge"
                     + " node, only that node is shown.",
             "Exits with 1 if a node is out of date or does not respond."

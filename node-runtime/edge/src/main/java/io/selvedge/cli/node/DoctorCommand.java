@@ -23,9 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "doctor",
         description = {
-            "Run health checks on all nodes and list the problems. Errors are"
-                    + " marked with '!', and warnings about things that work but not as"
-                    + " planned with '-'.",
+            "Run health checks on all nodes and list the problems. Errors are" + " marked with '!'. Warnings, such as traffic that falls back to a" + " relay, are marked with '-'.",
             "On an edge node, only that node is checked. Exits with 1 if there is an error."
         },
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})

@@ -17,10 +17,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "explain",
         description = {
-            "Explain why pods on node A can or cannot reach pods on node B. Lists"
-                    + " each link of the path, such as the route, the tunnel and the"
-                    + " firewall, with the records that configure it,",
-            "as reported by both nodes. Exits with 1 if a link is broken."
+            "Explain why pods on node A can or cannot reach pods on node B. Both" + " nodes report each step (link) that the traffic depends on, such as" + " the route, the tunnel and the firewall,",
+            "with the records that configure that step. Exits with 1 if a link is broken."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
 public final class ExplainCommand extends ConnectivityCommand {
@@ -58,8 +56,7 @@ public final class ExplainCommand extends ConnectivityCommand {
     }
 
     /**
-     * Returns a key for detecting whether a link has changed. The key omits the link's message,
-     * because the message contains elapsed times.
+     * Returns a key for detecting whether a step (link) of the path has changed between two responses. The key omits the step's message, because the message contains elapsed times that always differ.
      */
     private static String changeKey(JsonView direction, JsonView link) {
         return String.join(

@@ -42,8 +42,7 @@ public record FastPathArgs(
     private static final Set<String> FORMATS = Set.of("text", "json");
 
     /**
-     * The target options accepted by the commands that hints most often mention. For other
-     * commands, the options are looked up with picocli.
+     * The target options, such as {@code --config}, that each frequently suggested command accepts. The table avoids starting picocli just to add these options to a command suggested in the output.
      */
     private static final Map<String, Set<String>> HINT_OPTIONS =
             Map.of(

@@ -75,9 +75,7 @@ public final class JoinCommand implements Callable<Integer> {
             names = "--token-file",
             paramLabel = "FILE",
             description =
-                    "Join as the Node that the Kubernetes service account token in"
-                            + " FILE is bound to. Does nothing if the host has already joined"
-                            + " as that Node.")
+                    "File with a Kubernetes service account token. The host joins" + " as the Node that the token is bound to, unless it has already" + " joined as that Node.")
     private @Nullable Path tokenFile;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -120,9 +118,7 @@ public final class JoinCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the existing grant if an earlier run with the same invitation was interrupted before
-     * it wrote the configuration file.
-     *
+     * Returns the node's grant if an earlier run with the same invitation already enrolled this host, but was interrupted before it finished the setup.
      * @throws CommandException if the host was enrolled in another way
      */
     private NodeGrant existingGrant(InvitationJoin joining) throws IOException {

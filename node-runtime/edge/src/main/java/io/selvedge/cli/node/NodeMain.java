@@ -55,8 +55,7 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Returns the fast-path action for the arguments, or null if the command or an option is not
-     * available on a node's host.
+     * Returns an action that runs the command without starting picocli. Returns null if the command or an option is not available on a node's host.
      */
     private static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath) {
         return fastPath.targetOptions().containsKey("--lab")
@@ -65,8 +64,7 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Returns the fast-path action for a command that every node can answer ({@code explain} and
-     * {@code why-not}), or null for other commands.
+     * Returns an action that runs {@code explain} or {@code why-not} without starting picocli, which saves startup time. Returns null for other commands.
      */
     public static FastPathArgs.@Nullable Action answer(FastPathArgs fastPath, FabricApi api) {
         return switch (fastPath.command()) {

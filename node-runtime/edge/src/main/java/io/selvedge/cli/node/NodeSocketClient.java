@@ -40,8 +40,7 @@ public final class NodeSocketClient implements FabricApi {
             paramLabel = "FILE",
             defaultValue = "${env:" + SOCKET_ENV + "}",
             description =
-                    "Socket of the local node to query: node.sock in its data-dir. Can also"
-                            + " be set with SELVEDGE_SOCKET.")
+                    "Unix socket of the local node agent: the file node.sock in its" + " data directory. Can also be set with SELVEDGE_SOCKET.")
     private @Nullable Path socket;
 
     private final Path defaultConfig;
@@ -50,7 +49,9 @@ public final class NodeSocketClient implements FabricApi {
         this(NodeSettings.DEFAULT_FILE);
     }
 
-    /** Creates a client for the node that the fast-path arguments select. */
+    /**
+     * Creates a client for the node that {@code --config} or {@code --socket} selects, from arguments that were parsed without picocli.
+     */
     public NodeSocketClient(FastPathArgs name) {
         this();
         config = path(name.targetOptions().get("--config"));
@@ -84,8 +85,7 @@ public final class NodeSocketClient implements FabricApi {
     }
 
     /**
-     * Returns the socket of the node that the options select, or else that of the installed node.
-     * Returns empty if there is neither.
+     * Returns the socket of the node that {@code --config} or {@code --socket} selects. Without these options, returns the socket of the node installed on this host, or empty if no node is installed.
      */
     public Optional<Path> path() {
         if (config == null && socket != null) {

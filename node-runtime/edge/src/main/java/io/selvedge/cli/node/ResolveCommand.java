@@ -29,9 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "resolve",
         description = {
-            "Resolve a name with a node's DNS server and explain the response."
-                    + " Shows the rule that was used, and which endpoints were left out and"
-                    + " why.",
+            "Resolve a name with a node's DNS server and explain the response." + " Shows which DNS rule produced the answer, and why any service" + " endpoints were left out.",
             "Exits with 1 if the response has no records."
         },
         footer = {
@@ -60,9 +58,7 @@ public final class ResolveCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node on which to resolve the name (default: the queried node)."
-                            + " A pod selects its node; give its address or, if it backs a"
-                            + " service, its name.")
+                    "Node whose DNS server resolves the name (default: the node" + " that this command connects to). You can also give a pod on" + " that node, by IP address or, for a service's pod, by name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();

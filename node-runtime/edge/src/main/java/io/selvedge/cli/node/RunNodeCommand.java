@@ -49,7 +49,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             description = {
                 "Print the JVM command line that starts the agent, one argument per"
                         + " line, and exit.",
-                "The launcher and 'selvedge node install' use the same command line."
+                "The launcher script and 'selvedge node install' use the same command line."
             })
     private boolean print;
 
@@ -78,8 +78,8 @@ public final class RunNodeCommand implements Callable<Integer> {
      * classes would stay in memory for the lifetime of the process.
      */
     public static int run(Path config) {
-        // With caching, a jar that was read through a URL stays open and its manifest stays in
-        // memory.
+        // Disable jar caching to save memory: a cached jar stays open, and its manifest stays on
+        // the heap.
         URLConnection.setDefaultUseCaches("jar", false);
         try {
             var warmedUp =

@@ -27,8 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "service",
         description = {
-            "Show which endpoints of a service receive a node's connections. Also"
-                    + " shows the topology rule that selected them and why the",
+            "Show which pods receive a node's connections to a Kubernetes service." + " Also shows the topology rule that selected these endpoints and why" + " the",
             "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
@@ -43,9 +42,7 @@ public final class ServiceCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "Node whose endpoint selection to show (default: the queried"
-                            + " node). A pod selects its node; give its address or, if it"
-                            + " backs a service, its name.")
+                    "Node from which the connections originate (default: the node" + " that this command connects to). You can also give a pod on" + " that node, by IP address or, for a service's pod, by name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -69,8 +66,7 @@ public final class ServiceCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns whether a port has no usable endpoint. External traffic to a NodePort is ignored,
-     * because with a Local traffic policy most nodes are expected to reject it.
+     * Returns whether a service port has no usable endpoint. Always returns false for external traffic to a NodePort, because with a Local traffic policy most nodes are expected to have no endpoint for that traffic.
      */
     private static boolean lacksEndpoint(JsonView port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))

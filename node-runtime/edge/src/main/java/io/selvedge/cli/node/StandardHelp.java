@@ -38,7 +38,7 @@ final class StandardHelp {
                 .usageMessage()
                 .exitCodeListHeading("%nExit codes:%n")
                 .exitCodeList(codes);
-        // A lab may have the same name as a subcommand.
+        // Allow option values that equal a subcommand's name, as in "--lab status".
         root.setAllowSubcommandsAsOptionParameters(true);
         return root.setExecutionStrategy(
                         call -> {

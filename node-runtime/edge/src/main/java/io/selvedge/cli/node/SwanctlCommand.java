@@ -38,14 +38,13 @@ final class SwanctlCommand implements Callable<Integer> {
     @Option(
             names = "--direct",
             description =
-                    "Use the daemon for an edge node's direct tunnels (default: the daemon"
-                            + " for tunnels to connectors).")
+                    "Use the IKE daemon that handles an edge node's direct tunnels" + " to other nodes (default: the daemon for tunnels to" + " connectors).")
     private boolean direct;
 
     @Option(
             names = "--worker",
             paramLabel = "N",
-            description = "Use worker daemon N (1 to 8) of a connector (default: the main daemon).")
+            description = "On a connector that runs several IKE daemons, use worker daemon N," + " from 1 to 8 (default: the main daemon).")
     private int worker;
 
     @Parameters(

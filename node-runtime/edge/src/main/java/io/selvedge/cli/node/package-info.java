@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The CLI commands that are available on a node's host. {@link io.selvedge.cli.node.NodeMain} is
- * the root command. The CLI of a source checkout adds the remaining commands.
+ * The CLI commands that are available on every node's host. {@link io.selvedge.cli.node.NodeMain} is the root command. The full CLI in {@code io.selvedge.cli} adds the commands that manage the fabric.
  */
 @NullMarked
 package io.selvedge.cli.node;

@@ -38,8 +38,7 @@ public final class DurationArgument {
     }
 
     /**
-     * Returns the sum of all durations that occur in a text.
-     *
+     * Adds up all number-and-unit parts of a text, such as {@code 2h} and {@code 30m} in {@code 2h30m}.
      * @throws ArithmeticException if the sum overflows
      */
     public static Duration sum(String text) {

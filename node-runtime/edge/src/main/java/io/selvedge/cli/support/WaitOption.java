@@ -17,8 +17,7 @@ public final class WaitOption {
     public static final String NAME = "--no-wait";
 
     /**
-     * The deadline for the preliminary response, in milliseconds. This is what remains of a 200 ms
-     * budget after starting the command and printing the output.
+     * The time in milliseconds that a command waits for nodes before it prints its first results. The first output should appear within 200 ms, and startup and printing use the rest of that time.
      */
     private static final String QUICK_DEADLINE_MILLIS = "50";
 
@@ -54,8 +53,8 @@ public final class WaitOption {
         try {
             return new JsonView(api.query(question, withDeadline));
         } catch (CommandException rejected) {
-            // Older releases do not support the deadline parameter. Any other error will recur on
-            // the retry.
+            // Retry without the deadline parameter, which older releases reject. If the error had
+            // another cause, the retry fails with the same error.
             return new JsonView(api.query(question, parameters));
         }
     }

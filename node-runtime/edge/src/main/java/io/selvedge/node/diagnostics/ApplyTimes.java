@@ -13,14 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times that a node took to apply changes, as reported to another node.
- *
- * <p>Because clocks differ between nodes, points in time are transmitted as ages. In this record
- * they are nanoseconds on the querying node's monotonic clock, and are late by the response's
- * transit time.
- *
- * @param toKernel the latency until changes were applied to the kernel, for all changes since the
- *     node's process started
+ * The times that a node took to apply configuration changes, as reported to a querying node.
+ * <p>Because clocks differ between nodes, points in time are transmitted as ages. The querying node converts them to nanoseconds on its own monotonic clock. The converted times are late by the network delay of the response.
+ * @param toKernel the latency until changes were applied to the kernel, for all changes since the node's process started
  * @param toHealthy the latency until the node was healthy again, for the same period
  * @param revisions the configuration revisions that the node has applied, oldest first
  */

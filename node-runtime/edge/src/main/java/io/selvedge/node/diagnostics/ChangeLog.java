@@ -20,15 +20,12 @@ public final class ChangeLog {
     static final int MAX_CHANGES = 16;
 
     /**
-     * The limit on changes multiplied by nodes. A large fabric retains fewer changes, because each
-     * change stores views of all nodes.
+     * The memory limit of the change log, as the number of retained changes times the number of nodes. Each change stores the state of all nodes, so a large fabric retains fewer changes.
      */
     private static final int MAX_NODE_ENTRIES = 50_000;
 
     /**
-     * The period after the entities have received a change during which new authority records are
-     * still attributed to it. The delay is needed because some records come from other cloud nodes.
-     * Later records belong to no change.
+     * The period after the authority has processed a change during which new records still count as results of that change. The period is needed because records that other cloud nodes publish arrive later.
      */
     static final Duration SETTLE_TIME = Duration.ofSeconds(10);
 

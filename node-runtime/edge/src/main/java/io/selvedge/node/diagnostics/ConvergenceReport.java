@@ -202,8 +202,7 @@ final class ConvergenceReport {
     }
 
     /**
-     * Returns whether a revision was applied after the change started. An earlier desired state may
-     * have had the same digest.
+     * Returns whether a node applied a configuration revision after the given change started. Comparing digests is not enough, because an earlier desired state may have had the same digest.
      */
     private boolean isSince(AppliedRevision revision, int change) {
         return !isTimed(change) || revision.appliedAt() - changes.get(change).at() >= 0;

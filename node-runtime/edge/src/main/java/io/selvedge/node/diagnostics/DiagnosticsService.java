@@ -59,10 +59,9 @@ public final class DiagnosticsService {
     private final NodeQueryRouter queryRouter;
 
     /**
-     * Creates the service for the local node.
-     *
-     * @param absenceReason see {@code NodeAuthority.absenceReason}
-     * @param problems see {@code NodeAuthority.problems}
+     * Creates the diagnostics service for the local node.
+     * @param absenceReason returns the reason why the named node is not currently part of the fabric, or empty if no reason is known
+     * @param problems returns one message for each part of the desired state that the authority did not accept
      */
     public DiagnosticsService(
             StatusRegistry statusRegistry,
@@ -113,7 +112,9 @@ public final class DiagnosticsService {
         }
     }
 
-    /** Answers the words of a line on the node's socket; null if they are no diagnostic request. */
+    /**
+     * Answers a diagnostic request from the node's socket, given as the words of the request line. Returns the JSON response, or null if the line is not a diagnostic request.
+     */
     public @Nullable String answer(List<String> words) {
         DiagnosticsRequest request;
         try {
@@ -190,8 +191,7 @@ public final class DiagnosticsService {
     }
 
     /**
-     * Fetches a peer's flight record of its tunnel to this node. The result fails if the peer is
-     * unreachable.
+     * Fetches the events that a peer has recorded for its tunnel to this node (its flight record). The result fails if the peer is unreachable.
      */
     public CompletionStage<String> fetchFlightRecord(String peer) {
         var state = statusRegistry.viewAndPlan();

@@ -31,7 +31,9 @@ import org.slf4j.LoggerFactory;
  * @see FlightRecorder
  */
 public final class FlightRecordWriter {
-    /** The subdirectory of the node's data directory that contains the flight records. */
+    /**
+     * The subdirectory of the node's data directory that contains the flight records, which are the event histories of failed tunnels.
+     */
     public static final String DIRECTORY = "flights";
 
     static final int FILES_MAX = 32;
@@ -42,8 +44,7 @@ public final class FlightRecordWriter {
     private static final int MAX_ATTEMPTS = 360;
 
     /**
-     * The number of intervals after a flight record during which further failures of the same
-     * tunnel are ignored.
+     * The number of intervals to wait after writing a tunnel's event history before another failure of the same tunnel is written to a new file.
      */
     private static final int COOLDOWN_INTERVALS = 30;
 
@@ -94,7 +95,9 @@ public final class FlightRecordWriter {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Starts writing a flight record for the failed tunnel to a peer. Does not block. */
+    /**
+     * Starts writing the recent events of the failed tunnel to a peer into a file. Does not block.
+     */
     public void failed(String peer) {
         var at = Instant.now();
         if (inProgress.size() < MAX_CONCURRENT && inProgress.add(peer)) {
@@ -103,8 +106,8 @@ public final class FlightRecordWriter {
                     .start(() -> {
                         try {
                             Thread.sleep(interval);
-                            // The tunnel may only have gone down because the peer received a new
-                            // plan first.
+                            // Skip peers that were removed from the plan meanwhile. Their tunnel
+                            // only went down because they applied the removal first.
                             if (recorder.hasFailed(peer)) {
                                 gather(peer, at);
                                 Thread.sleep(interval.multipliedBy(COOLDOWN_INTERVALS));

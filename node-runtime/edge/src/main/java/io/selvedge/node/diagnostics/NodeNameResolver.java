@@ -12,9 +12,7 @@ import java.util.function.Function;
 
 /**
  * Finds the node that a user refers to by name, fabric address or pod address.
- *
- * @param absenceReason returns the reason why a name that the authority knows is not currently a
- *     node, or empty for unknown names
+ * @param absenceReason returns the reason why the named node is not currently part of the fabric, or empty if no reason is known
  */
 record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
     private static final int NOT_FOUND = 404;

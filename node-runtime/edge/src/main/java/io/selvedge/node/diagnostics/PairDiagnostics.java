@@ -36,7 +36,9 @@ record PairDiagnostics(
         RemoteNodeClient remoteNodes,
         PingService pings,
         NodeNameResolver nodeResolver) {
-    /** The short timeout for an echo request that will almost certainly be lost. */
+    /**
+     * The ping timeout that is used when no reply is expected, because the tunnel is missing or the sending node is unresponsive.
+     */
     private static final Duration SHORT_ECHO_TIMEOUT = Duration.ofMillis(100);
 
     /**
@@ -100,8 +102,7 @@ record PairDiagnostics(
     }
 
     /**
-     * Waits for one node's explanation. If that node provides none, a cloud node derives the
-     * explanation from the records.
+     * Waits for the source node's explanation of its path to the destination. If the source node does not respond and this is a cloud node, the explanation is derived from the records instead.
      */
     private static PathExplanation awaitExplanation(
             ViewAndPlan state,

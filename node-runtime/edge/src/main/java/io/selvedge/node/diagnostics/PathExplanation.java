@@ -54,8 +54,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Replaces each broken grant link with the cloud node's explanation of why the two nodes are
-     * isolated. A node that has no records of its peer cannot determine the reason itself.
+     * Replaces each "unknown peer" failure (the grant check) with the cloud node's explanation of why the two nodes may not communicate. A node that has no records of its peer cannot determine the reason itself.
      */
     static List<PathExplanation> withIsolation(
             List<PathExplanation> directions, Optional<CheckResult> isolation) {
@@ -120,8 +119,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Marks a healthy probe link as unknown, because earlier probes prove nothing while an echo
-     * reply is pending.
+     * Returns a copy in which a passed health probe check is marked as unknown. Used while a live ping is still unanswered, because the earlier probe results may be out of date.
      */
     PathExplanation unconfirmed() {
         return mapLinks(link ->
@@ -140,8 +138,7 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
     }
 
     /**
-     * Returns whether a link is the probe link and is broken. Any other link that is broken while
-     * probes succeed affects other traffic than the probes.
+     * Returns whether a check result is a failure of the health probes, as opposed to a failure of another step such as the route or the firewall.
      */
     private static boolean isProbeFailure(CheckResult link) {
         return link.link() == Link.PROBES && isBroken(link);

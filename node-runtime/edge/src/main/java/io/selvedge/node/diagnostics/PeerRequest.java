@@ -21,7 +21,9 @@ sealed interface PeerRequest {
     /** Requests the times at which the receiver applied recent changes. */
     record Applied() implements PeerRequest {}
 
-    /** Requests the receiver's flight record of its tunnel to the sender. */
+    /**
+     * Requests the events that the receiver has recorded for its tunnel to the sender.
+     */
     record FlightRecord() implements PeerRequest {}
 
     /** Requests the endpoints that the receiver selects for a Service ({@code namespace/name}). */

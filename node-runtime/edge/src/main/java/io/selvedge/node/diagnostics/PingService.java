@@ -29,8 +29,7 @@ final class PingService {
     private static final String MILLISECONDS = "milliseconds";
 
     /**
-     * The packet counts of the successive rounds of a connectivity check. One reply is conclusive,
-     * but one lost packet is not.
+     * The number of pings in each round of a connectivity check. The second round runs only if the first gets no reply, because a single lost packet does not prove an outage.
      */
     private static final List<Integer> ROUND_COUNTS = List.of(1, 2);
 

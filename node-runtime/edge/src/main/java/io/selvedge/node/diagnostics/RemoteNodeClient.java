@@ -64,8 +64,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
     }
 
     /**
-     * Returns whether no tunnel to a node is up. The paths lag behind a plan with many new peers,
-     * and querying an unreachable node would make Akka retry the connection for a long time.
+     * Returns whether no tunnel to a node is up, including a newly planned peer that has no path status yet. Such a node is not queried, because Akka would keep retrying the connection for a long time.
      */
     private boolean lacksTunnel(ViewAndPlan state, Subject node) {
         var paths = statusRegistry.paths().peers();

@@ -305,8 +305,7 @@ final class ServiceDiagnostics {
     }
 
     /**
-     * Returns the time since which an endpoint's verdict has applied. Returns an empty string if
-     * the verdict is based on the Kubernetes API, whose change times are in the audit log.
+     * Returns the time since which a service endpoint has been selected or excluded for its current reason. Returns an empty string if the reason comes from the Kubernetes API, whose change times are only in the audit log.
      */
     private static String since(Evaluation judged) {
         var claim = judged.candidate().claim();

@@ -34,8 +34,7 @@ final class DiagnosisQueue {
     private static final long BUSY_MILLIS = 10_000;
 
     /**
-     * The interval between tasks on an overloaded host is multiplied by the number of peers divided
-     * by this value, up to a factor of 4. With many peers, some are always unreachable.
+     * The number of peers per base interval between diagnostic tasks on an overloaded host. For example, 8 peers double the interval, up to a factor of 4. A node with many peers always has some unreachable peers, and would otherwise diagnose constantly.
      */
     private static final int PEERS_PER_INTERVAL = 4;
 

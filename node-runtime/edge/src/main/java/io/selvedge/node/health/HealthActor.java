@@ -61,8 +61,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration RECOVERY_DELAY = Duration.ofMillis(100);
 
     /**
-     * The peer count up to which health is re-evaluated immediately after such a reply, because the
-     * evaluation costs less than a timer.
+     * The maximum number of peers for which health is re-evaluated immediately when an unhealthy path replies. With so few peers, the evaluation costs less than scheduling a timer.
      */
     private static final int IMMEDIATE_MAX_PEERS = 8;
 
@@ -132,8 +131,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             StatusRegistry statusRegistry) {}
 
     /**
-     * Identifies a prober. Connectors have a separate prober, because they are compared with each
-     * other and must be probed at the same rate regardless of the number of other peers.
+     * The key that assigns a probe target to a prober. Connectors get a separate prober, so that their probe rate does not depend on the number of other peers. Equal rates are needed to compare connectors with each other.
      */
     private record ProberKey(ProbeSource from, boolean forConnectors) {}
 
@@ -277,8 +275,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> onAnswered(ProbeAnswered answer) {
         boolean wasHealthy = history.of(answer.address(), nowMillis()).health() == Health.HEALTHY;
         history.answered(answer.address(), nowMillis());
-        // An overloaded host inflates all round-trip times, and a node without services does not
-        // need a quick latency update.
+        // Probe faster to confirm a latency change, unless the host is overloaded (which inflates
+        // round-trip times) or has no services that use the latency.
         if (!deps.busy().getAsBoolean()
                 && latencies.answered(answer.address(), answer.millis(), nowMillis())
                 && deps.statusRegistry().serviceState().locality() != null) {

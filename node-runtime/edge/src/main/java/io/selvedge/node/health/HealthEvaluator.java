@@ -101,8 +101,7 @@ record HealthEvaluator(
     }
 
     /**
-     * Returns the time since which each relayed peer has used the relay, for the peers that have
-     * replied to a probe since that time.
+     * Returns the relayed peers whose relay path is confirmed to work, because they have answered a probe since they switched to the relay. Each peer is mapped to the time of that switch, in monotonic milliseconds.
      */
     static Map<Subject, Long> verifiedRelays(
             Plan current, Map<String, PeerPath> paths, Map<String, PeerHealth> healths) {
@@ -189,7 +188,9 @@ record HealthEvaluator(
         return new UnreachablePeer(peer, kind, probeTarget, wasReachable);
     }
 
-    /** Returns the probe target of the second IP family if that target is down, otherwise null. */
+    /**
+     * On a dual-stack path, returns the probe target of the second IP family if that target is down. Otherwise returns null.
+     */
     private @Nullable ProbeTarget failedTarget(List<ProbeTarget> all) {
         return all.stream()
                 .skip(1)

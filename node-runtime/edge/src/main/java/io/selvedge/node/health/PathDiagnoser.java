@@ -102,8 +102,7 @@ final class PathDiagnoser {
         }
 
         /**
-         * Returns whether the tunnel is only for control traffic, so that the cloud's own CNI must
-         * deliver the probes.
+         * Returns whether pod traffic to the peer uses the cloud's own CNI instead of the tunnel. The tunnel then transports only control traffic.
          */
         boolean isWithinCloud() {
             return unreachable.peer().daemon() == Daemon.RELAY
@@ -334,8 +333,8 @@ final class PathDiagnoser {
                         out, "to the peer", outbound, problem.localCidr(), problem.remoteCidr());
             }
             var back = evidence.trails().of(outbound.reversed());
-            // Inbound packets that are delivered are not replies, but the peer's own probes or
-            // rejections.
+            // Only dropped inbound packets indicate a local fault. Delivered packets are the peer's
+            // own probes or rejections.
             if (back.seen() && (!back.left() || back.dropped() != null)) {
                 return localFault(
                         back,
@@ -371,8 +370,8 @@ final class PathDiagnoser {
         if (problem.kind() != Kind.TCP && problem.kind() != Kind.UDP) {
             for (var dropped : evidence.trails().droppedIke().entrySet()) {
                 var endpoints = dropped.getKey();
-                // A peer that initiates can connect from any address, so it cannot be distinguished
-                // from a port scanner.
+                // If the peer initiates the tunnel, its address is unknown, so any dropped IKE
+                // packet may be from the peer.
                 if (problem.ikeAddresses().isEmpty()
                         || problem.ikeAddresses().contains(endpoints.to())
                         || problem.ikeAddresses().contains(endpoints.from())) {
@@ -388,7 +387,8 @@ final class PathDiagnoser {
                                             problem.describePorts()));
                 }
             }
-            // A peer that initiates uses the same local uplink as the other tunnels.
+            // If the peer initiates the tunnel, its address is unknown. Check the routes to the
+            // other tunnel endpoints, which use the same uplink.
             Collection<IpAddress> endpoints =
                     problem.ikeAddresses().isEmpty()
                             ? evidence.ikeAddresses()
@@ -406,7 +406,8 @@ final class PathDiagnoser {
                     new Fault(
                             Step.TUNNEL,
                             "no tunnel is established: " + describeIkeStatus(problem, evidence));
-            // A responder that drops none of the peer's packets has no evidence of the cause.
+            // If the peer initiates the tunnel and this host drops none of its packets, the cause
+            // is not visible from here.
             case DIRECT_PATH ->
                     problem.ikeAddresses().isEmpty()
                             ? null

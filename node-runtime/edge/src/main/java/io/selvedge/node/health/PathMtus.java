@@ -23,8 +23,7 @@ final class PathMtus {
     private static final long RETRY_MILLIS = 20_000;
 
     /**
-     * The delay before MTUs are measured again after a firewall change. By then small probes have
-     * shown whether the path is down, which must be diagnosed first.
+     * The delay before path MTUs are measured again after a firewall change. The delay lets the regular health probes first detect a path that is completely down.
      */
     private static final long RECHECK_MILLIS = 5_000;
 
@@ -46,8 +45,7 @@ final class PathMtus {
     }
 
     /**
-     * Returns whether the path's MTU should be measured now. Relayed paths are not measured,
-     * because the MTUs of both ends' tunnels to the relay apply.
+     * Returns whether the path's MTU should be measured now. Relayed paths are never measured, because each end already measures its own tunnel to the relay.
      */
     boolean isDue(PeerPath path, long now) {
         var known = measurements.get(path.peer());
@@ -99,8 +97,7 @@ final class PathMtus {
     }
 
     /**
-     * Returns a fault if pods lose large packets that the tunnel itself delivers, which MSS
-     * clamping cannot fix. Otherwise returns null.
+     * Returns a fault if large packets are lost between pods although they pass through the tunnel between the nodes. Otherwise returns null. TCP MSS clamping cannot fix this loss.
      */
     @Nullable Fault podFault(String peer) {
         int mtu = resultFor(peer).pods();

@@ -51,19 +51,16 @@ final class PmtuSearch {
 
     /**
      * Measures the MTU between two nodes and then between their pod networks.
-     *
-     * @param nodes the two fabric addresses; tested without fragmentation over the route of path
-     *     probes, which ignores any MTU set on the other routes
-     * @param podTargets the pod addresses; tested with fragmentation allowed, because fragmented
-     *     packets are not lost
+     * @param nodes the fabric addresses of the two nodes. They are tested with fragmentation disabled, over a probe route that has no MTU limit of its own.
+     * @param podTargets the pod addresses. They are tested with fragmentation allowed, so that only real packet loss is detected.
      */
     static Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
         var noFragment = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
         int tunnel = largest(size -> passes(nodes, size, noFragment));
         for (var probeTarget : tunnel == 0 ? podTargets : List.<ProbeTarget>of()) {
             int pods = largest(size -> passes(probeTarget, size, List.of("--retry=1")));
-            // This result is only reported and not used for clamping, so confirm it with one more
-            // attempt.
+            // Try a full-size packet once more before reporting a fault, because the earlier loss
+            // may have been random.
             if (pods > 0 && !passes(probeTarget, FULL_SIZE, List.of("--retry=2"))) {
                 return new Result(0, pods);
             }
@@ -90,7 +87,8 @@ final class PmtuSearch {
                 high = middle - 1;
             }
         }
-        // The path may have recovered for all packet sizes in the meantime.
+        // Retest the full size, because a short outage during the search would look like a small
+        // MTU.
         return test.passes(FULL_SIZE) ? 0 : largest;
     }
 

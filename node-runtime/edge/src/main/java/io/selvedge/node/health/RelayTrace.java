@@ -16,17 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the foreign firewall chain that drops the traffic that a connector relays between edges,
- * which the connector's own probes cannot detect. Starts when {@link NftQuotaAlarm#UNRELAYED}
- * enables tracing of the edges' probes, and runs for as long as those probes are dropped.
+ * Finds the firewall chain of another program that drops the traffic that a connector relays between edges. The connector's own probes cannot detect these drops, because they are not relayed. The trace starts when the {@link NftQuotaAlarm#UNRELAYED} alarm fires, and runs for as long as the edges' probes are dropped.
  */
 public record RelayTrace(CommandRunner host, Faults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayTrace.class);
     private static final String FAULT_KEY = "relay";
 
     /**
-     * The duration of the first trace. It is short because an edge that has just lost a probe sends
-     * many more.
+     * The duration of the first packet trace. A short trace is enough, because an edge that has just lost a probe switches to a fast probe rate.
      */
     private static final Duration INITIAL_TRACE = Duration.ofSeconds(2);
 

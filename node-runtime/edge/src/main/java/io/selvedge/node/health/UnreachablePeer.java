@@ -28,8 +28,7 @@ record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget probeTarget, boolea
     }
 
     /**
-     * Returns the key under which the diagnosis is cached. All peers that should initiate a tunnel
-     * but have not done so share one key, because this node has the same evidence for all of them.
+     * Returns the key under which the diagnosis is cached, which is normally the peer's name. Peers that have failed to initiate their tunnel share one key, because this node cannot distinguish their failures.
      */
     String key() {
         var connection = peer.connection();

@@ -251,8 +251,7 @@ public record NodeMetrics(
     }
 
     /**
-     * Adds a sample for every enum value, with 0 for values that do not occur, because alerts would
-     * treat a missing series as healthy.
+     * Adds one sample for every enum value, with a count of 0 for values that do not occur. Otherwise their series would be missing, and alerts on a missing series never fire.
      */
     private static <K extends Enum<K>> void addAll(
             PrometheusWriter text, K[] kinds, Map<K, Long> counts) {

@@ -38,8 +38,7 @@ public final class FpingProber implements Prober {
     private static final Logger LOG = LoggerFactory.getLogger(FpingProber.class);
 
     /**
-     * The address count up to which all addresses are probed at the fast rate. Above this count,
-     * only suspect addresses are.
+     * The maximum number of probed addresses for which fast mode probes all addresses. With more addresses, fast mode probes only those that are new or recently lost a probe.
      */
     private static final int FAST_ALL_MAX_ADDRESSES = 8;
 
@@ -60,7 +59,9 @@ public final class FpingProber implements Prober {
     /** The factor by which an overloaded host slows down fast health probes to many addresses. */
     private static final int BUSY_SLOWDOWN = 4;
 
-    /** The number of replies after which an address is no longer suspect. */
+    /**
+     * The number of replies after which an address that had lost probes is considered stable again.
+     */
     private static final int RECOVERY_REPLIES = 10;
 
     private final IpAddress source;
@@ -115,8 +116,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns the fping options for one burst of fast probes. For path probes, the timeout is
-         * such that two probes have timed out by the time the relay has replied five times.
+         * Returns the fping options for one burst of fast probes. The timeout is four probe intervals for path probes and five otherwise. A failed direct path thus has two timeouts by the time the relay has replied five times.
          */
         private List<String> fastOptions(int periodMillis) {
             long periods = this == PATH ? 4 : 5;
@@ -297,9 +297,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns whether fast probing should be extended for a suspect address, at most once per
-         * incident. This applies if the address replies again but its earlier losses still count,
-         * or if it has not lost enough probes to be considered down.
+         * Returns whether an address that lost probes needs more fast probes to determine its health. This is the case if it has started to reply again, or if it has lost too few probes to be considered down. Returns true at most once per incident.
          */
         private boolean isUndecided(IpAddress address) {
             boolean undecided =
@@ -331,10 +329,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Runs one fping process and reads its output until it exits or must be replaced. All
-         * probers leave the fast rate together, because a prober that continued would make the
-         * other probers' addresses appear unresponsive.
-         *
+         * Runs one fping process and reads its output until it exits or must be replaced. The process is replaced as soon as the node's shared fast mode ends. Reply counts are compared across probers, so one prober that stayed fast would make the others' addresses appear unresponsive.
          * @return false if the process failed or exited by itself without any output
          */
         private boolean read(List<String> options, List<IpAddress> addresses, boolean fastMode) {
@@ -378,8 +373,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Returns whether this prober should be probing at the fast rate. The read loop polls this
-         * method, because a loss during an ongoing burst does not wake the prober.
+         * Returns whether this prober should be probing at the fast rate. The read loop polls this method, because the prober gets no callback for a loss that occurs while fast mode is already active.
          */
         private boolean shouldProbeFast(boolean fastMode) {
             return probeRate.isFast() && (fastMode || !fastTargets().isEmpty());

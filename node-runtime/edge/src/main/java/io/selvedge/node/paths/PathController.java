@@ -64,8 +64,7 @@ public final class PathController implements AutoCloseable {
     private static final int IDLE_POLL_TICKS = 3;
 
     /**
-     * The number of packets per tick to one peer above which pods are assumed to be sending,
-     * because Selvedge's own traffic stays within this number.
+     * The number of packets per second to one peer above which pods are assumed to be sending traffic. Selvedge's own probes and gossip stay within this rate.
      */
     private static final int POD_TRAFFIC_THRESHOLD = 3;
 
@@ -157,8 +156,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Returns whether the node is comparing several connectors, in which case reconciliation must
-     * not be delayed.
+     * Returns whether the node is probing several connectors to choose between them. Reconciliation must not be delayed during that time, so that failover stays fast.
      */
     public boolean isComparing() {
         return probes.isComparing();
@@ -186,8 +184,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Probes the direct path to a peer immediately if the path is still in use here. Called when
-     * the peer has abandoned that path.
+     * Probes the direct path to a peer immediately if this node still uses that path. Called when the peer reports that it has fallen back to the relay.
      */
     public void recheck(Subject peer) {
         var planned = plan == null ? null : plan.peers().get(peer);
@@ -330,9 +327,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Returns the IKE SAs of a daemon, or its last known SAs if the daemon does not respond. Probes
-     * still show whether packets pass, the other daemon's paths are still reconciled, and the
-     * host's IPsec driver reports the fault.
+     * Returns the IKE SAs of a daemon, or its last known SAs if the daemon does not respond. Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
      */
     private List<IkeSa> listSas(Daemon daemon, @Nullable IpsecBackend backend) throws IOException {
         if (backend == null) {

@@ -100,8 +100,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /**
-     * Updates the probers from a decision. An unresponsive peer is probed both through its tunnel
-     * and outside it with IKE probes.
+     * Starts and stops probes according to the latest path selection decision. An unresponsive peer is probed both through its tunnel and outside it with IKE probes.
      */
     void applyDecision(PathDecision decision, Plan current) {
         decision.ikeProbeTargets().stream()

@@ -18,11 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies a plan to the host stage by stage, in an order that fails closed: the routes and the
- * firewall are in place before a pod can be created or a tunnel established.
- *
- * <p>While a protective stage fails, the dependent stages are skipped. The failure of any other
- * stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
+ * Applies a plan (the node's desired state) to the host stage by stage. The order fails closed: the routes and the firewall are in place before a pod can be created or a tunnel established.
+ * <p>If the route or firewall stage fails, the stages that depend on them are skipped. The failure of any other stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
  */
 public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);

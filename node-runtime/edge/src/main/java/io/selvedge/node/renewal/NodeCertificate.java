@@ -37,7 +37,7 @@ public final class NodeCertificate {
     private static final String COMPONENT = "certificate";
 
     /**
-     * The maximum interval between expiry checks, which is needed because the clock may be changed.
+     * The maximum interval between two checks of the certificate's expiry. A single timer for the expiry time is not enough, because the host's clock may be changed.
      */
     private static final Duration MAX_CHECK_INTERVAL = Duration.ofHours(1);
 

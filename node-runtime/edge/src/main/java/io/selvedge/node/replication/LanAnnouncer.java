@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives a node's announcements on its LANs. The node also works without announcements,
- * so failures are simply retried at the next {@link #refresh}. Not thread-safe.
+ * Sends and receives the announcements through which nodes on the same LAN discover each other. The node also works without announcements, so failures are simply retried at the next {@link #refresh}. Not thread-safe.
  */
 final class LanAnnouncer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanAnnouncer.class);

@@ -66,8 +66,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private static final int STATUS_EVERY = 2;
 
     /**
-     * The period for which a cloud node is considered reachable after its last message. It is long
-     * enough for a connector's random choice of neighbors to include this node.
+     * The period for which a cloud node is considered reachable after its last message. A connector gossips with randomly chosen nodes, so the period must be long enough for this node to be chosen.
      */
     private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(30);
 
@@ -200,8 +199,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             core.accept(
                     new NodeInput.HostNetworkChanged(
                             underlay.prefixes())); // Report the host's network before the first
-            // view, so that the first plan is already
-            // correct.
+                                                   // view, so that the first plan already takes the
+                                                   // local prefixes into account.
         } catch (IOException unreadable) {
             LOG.atDebug().setCause(unreadable).log("failed to read the host's network; will retry");
         }
@@ -251,8 +250,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     /**
-     * Loads the stored records. Once the replica has settled, the record bodies are only on disk
-     * and no longer in memory.
+     * Loads the stored records from disk. Their bodies are evicted from memory after the first input has been processed, and are then read from disk on demand.
      */
     private static RecordSet loadRecords(RecordFile file) {
         var loaded = file.load();
@@ -380,8 +378,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private Behavior<Command> handle(FabricInput input) throws IOException {
         try {
             perform(replica.on(input, clock.instant(), random));
-            // Not called at startup, so that the record bodies are still in memory for the first
-            // input, which reads all services.
+            // Evict record bodies from memory only after an input, not at startup, because the
+            // first input reads all service records.
             replica.evictBodies();
         } catch (IOException full) {
             statusRegistry

@@ -34,7 +34,9 @@ final class ViewDebouncer {
     /** The minimum debounce interval. Shorter delays have no benefit and are skipped. */
     private static final long MILLIS_MIN = 250;
 
-    /** Stored records drain this bucket. Views are debounced while it is less than half full. */
+    /**
+     * A token bucket that detects bulk arrivals: each stored record takes one token. View updates are debounced while the bucket is less than half full.
+     */
     private final TokenBucket recent =
             new TokenBucket(new Rate(PER_SECOND, 1, 2 * BURST), Instant.EPOCH);
 

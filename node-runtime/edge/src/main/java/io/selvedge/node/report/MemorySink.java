@@ -30,7 +30,9 @@ public final class MemorySink implements ReportSink {
         Subject node();
     }
 
-    /** A stored report, identified by its node, epoch and sequence number. */
+    /**
+     * A report stored in memory. It is identified by its node, the epoch (the generation of the node's outbox) and its sequence number within that epoch.
+     */
     public record Entry(Subject node, long epoch, long number, TimestampedReport what)
             implements JournalEntry {}
 

@@ -13,12 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The on-disk encoding of one outbox line. A frame consists of the body's length, a CRC-32C
- * checksum over the file offset and the body, and the body itself. The body has a kind, an epoch, a
- * number and kind-specific data. All integers are big-endian.
- *
- * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox
- *     line
+ * The on-disk encoding of one line of the outbox, the node's queue of unacknowledged reports. A frame consists of the body's length, a CRC-32C checksum over the file offset and the body, and the body itself. The body has the kind of line, the outbox's epoch (generation), a sequence number and kind-specific data. All integers are big-endian.
+ * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox line
  */
 record OutboxFrame(@Nullable OutboxLine line, int size) {
     private static final int HEADER_SIZE = 8;

@@ -35,14 +35,12 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     private static final Logger LOG = LoggerFactory.getLogger(ReportGatewayActor.class);
 
     /**
-     * The size in bytes that a hello message is charged against the rate limit. The datagram is
-     * small, but opening an epoch adds a permanent event to the journal.
+     * The number of bytes that a hello message counts against the sender's rate limit. The value far exceeds the datagram's size, because a hello starts a new report sequence and so adds a permanent event to the journal.
      */
     private static final int HELLO_BYTES = 32 * 1024;
 
     /**
-     * The time without a failure after which recovery is logged. The delay is needed because some
-     * reports succeed and others fail under load.
+     * The time for which journal writes must succeed before their recovery is logged. Under load, successes and failures alternate, and logging each switch would flood the log.
      */
     private static final Duration RECOVERY_DELAY = Duration.ofSeconds(10);
 
@@ -54,8 +52,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
 
     /**
      * A report message received from a node.
-     *
-     * @param done must be run exactly once, to release the message's slot in the queue
+     * @param done must be run exactly once after the message is handled, so that the bounded queue can accept another message
      */
     record ReportReceived(
             ReportRouter.Sender from,
@@ -134,7 +131,9 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         return this;
     }
 
-    /** Returns a node's journal quota, or null for the local node, which has no quota. */
+    /**
+     * Returns the quota that limits how much a node may write to the authority's journal. Returns null for the local node, which has no quota.
+     */
     private @Nullable JournalQuota quota(View currentView, Subject node) {
         var grant = currentView.grant(node);
         if (grant == null || !grant.payload().isConnectorOrAuthority()) {

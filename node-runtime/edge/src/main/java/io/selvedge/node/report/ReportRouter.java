@@ -42,7 +42,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final KeyedLimiter<Subject> nodeLimiter =
             new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
-    /** Limits cloud nodes, which also get a reserve and a token for each message of other nodes. */
+    /**
+     * Rate-limits report messages from connectors and cloud nodes. They also report on other nodes, so their allowance grows with the number of nodes and with each message accepted from those nodes.
+     */
     private final KeyedLimiter<Subject> cloudLimiter =
             new KeyedLimiter<>(FloodLimits.REPORT_MESSAGES);
 
@@ -148,8 +150,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     }
 
     /**
-     * Returns whether a node may be this node's gateway. A gateway's messages are exempt from the
-     * message rate limit, because this node needs a response to each report.
+     * Returns whether a node is a connector to which this node may send its reports. Messages from such a connector are exempt from the message rate limit, because this node needs a response to each report.
      */
     private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
         var own = currentView.grant(self);

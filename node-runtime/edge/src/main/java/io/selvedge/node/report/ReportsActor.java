@@ -50,8 +50,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private static final int REJECTIONS_EVERY = 20;
 
     /**
-     * The outbox depth at or below which the outbox has free space, even with the smallest allowed
-     * size.
+     * The number of queued reports at or below which the outbox certainly has free space, even if it is configured with the smallest allowed size.
      */
     private static final int LOW_WATERMARK = 48;
 

@@ -335,8 +335,7 @@ public final class ServiceController {
     }
 
     /**
-     * Publishes a payload if it has changed. A node that has never had anything to publish writes
-     * no record.
+     * Publishes a payload in one of this node's own records, unless the payload equals the last published value. A node whose payload has always been empty therefore writes no record.
      */
     private void publish(Payload now, Payload inView) {
         if (!now.equals(published.getOrDefault(now.type(), inView))) {

@@ -74,7 +74,9 @@ public final class ChangeLatencies {
         }
     }
 
-    /** Returns whether a change has been applied but the node has not been healthy since. */
+    /**
+     * Returns whether a measurement is still open: a change has been applied to the host, but the node has not become healthy again yet.
+     */
     boolean isPending() {
         return pendingSince.get() != NONE;
     }

@@ -49,8 +49,7 @@ public final class FlightRecorder {
         private final ArrayDeque<Sample> samples = new ArrayDeque<>(4);
 
         /**
-         * A copy of the events that led to the last failure, which a long outage would otherwise
-         * evict.
+         * A copy of the events that led to the last tunnel failure. Without the copy, newer events would push them out of the bounded history during a long outage.
          */
         private List<Line> beforeFailure = List.of();
 

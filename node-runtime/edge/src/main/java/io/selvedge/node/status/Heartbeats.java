@@ -30,7 +30,9 @@ public final class Heartbeats {
         last.put(component, nanos.getAsLong());
     }
 
-    /** Marks a component as unrecoverable, by treating its last heartbeat as one day old. */
+    /**
+     * Marks a component as failed by setting its last heartbeat to one day ago. The watchdog then treats the component as hung and restarts the process.
+     */
     public void markFailed(String component) {
         last.put(component, nanos.getAsLong() - Duration.ofDays(1).toNanos());
     }

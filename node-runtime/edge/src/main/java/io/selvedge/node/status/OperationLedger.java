@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Counts the operations that this process has applied to the host, by driver. Thread-safe. */
 public final class OperationLedger {
-    /** The prefix of the cause of an operation that reverts a change made by another program. */
+    /**
+     * The text that starts an operation's cause if the operation repairs drift, that is, reverts a change made by another program.
+     */
     public static final String DRIFT_PREFIX = "drift: ";
 
     private final Consumer<Operation> listener;

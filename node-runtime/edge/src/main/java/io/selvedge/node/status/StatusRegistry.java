@@ -111,11 +111,12 @@ public final class StatusRegistry {
      */
     public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
-    /** The node's current view and the plan that was computed from it. */
+    /**
+     * The node's current view (the trusted state derived from its records) and the plan (its desired host state) that was computed from that view.
+     */
     public record ViewAndPlan(View view, Plan plan) {
         /**
-         * Returns the name of the only node that is known to have pods in a prefix, or else the
-         * prefix as text.
+         * Returns the name of the node whose pods use a prefix. If no single node is known to own the prefix, returns the prefix as text.
          */
         public String owner(Cidr prefix) {
             var node = view.podCidrOwner(prefix);
@@ -134,7 +135,9 @@ public final class StatusRegistry {
     public record ServiceState(
             Services services, @Nullable EndpointLocality locality, String podSource) {}
 
-    /** The key in {@link #faults()} for the fault that this host no longer has a grant. */
+    /**
+     * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted to the fabric, because it was revoked or removed.
+     */
     public static final String GRANT_FAULT = "grant";
 
     private static final Replication EMPTY =

@@ -24,7 +24,9 @@ public record UplinkState(
     public enum Use {
         ACTIVE,
         STANDBY,
-        /** The uplink would be selected, but it is losing packets. */
+        /**
+         * The uplink ranks above the active uplink, but is not used because it is losing packets.
+         */
         FAILING,
         EXHAUSTED,
         /** The uplink has no carrier, no address or no default route. */

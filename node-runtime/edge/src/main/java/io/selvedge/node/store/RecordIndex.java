@@ -27,13 +27,12 @@ final class RecordIndex {
     private long bytes;
 
     /**
-     * The index entry of a stored record: the fields needed for merging, and the record's location.
+     * The index entry of a stored record: its hash, slot, version and location on disk. The slot is the key that all versions of the same record share.
      */
     record Entry(Bytes hash, Bytes slot, Version version, FrameLocation location) {}
 
     /**
-     * Returns the result that merging a record would have, like {@link
-     * io.selvedge.replication.index.RecordSet#previewMerge}.
+     * Returns whether a record would be accepted, is already stored, is superseded, or conflicts with a stored record of the same version. Does not modify the index. See {@link io.selvedge.replication.index.RecordSet#previewMerge}.
      */
     MergeResult judge(SignedRecord record) {
         var existing = bySlot.getOrDefault(record.slotHash(), List.of());

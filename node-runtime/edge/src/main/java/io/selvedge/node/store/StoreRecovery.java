@@ -61,7 +61,7 @@ final class StoreRecovery {
     }
 
     /**
-     * Returns the current generation, which is the highest one on the disk, or 0 for a new store.
+     * Returns the highest generation number among the snapshot and log files on the disk, or 0 for a new store. Each compaction starts a new generation.
      */
     static long generation(Disk disk) throws IOException {
         return disk.list().stream()
@@ -106,7 +106,9 @@ final class StoreRecovery {
         return outdated;
     }
 
-    /** Returns whether signatures were verified because the HMACs could not be. */
+    /**
+     * Returns whether the records were authenticated by their signatures, because the HMAC key was missing or no stored HMAC was valid.
+     */
     boolean usedSignatures() {
         return signaturesVerified;
     }

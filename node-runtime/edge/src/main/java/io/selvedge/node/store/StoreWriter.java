@@ -170,8 +170,7 @@ final class StoreWriter {
     }
 
     /**
-     * Deletes a snapshot whose write failed. If the snapshot does exist, it would hide everything
-     * that is appended to the current log from now on.
+     * Deletes a new snapshot file whose write failed. If the file remained, the next start would treat it as the current generation and would ignore the log that is still in use.
      */
     private void discardSnapshot(StoreFile next) {
         try {

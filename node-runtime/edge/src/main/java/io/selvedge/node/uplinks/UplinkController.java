@@ -56,8 +56,7 @@ public final class UplinkController implements AutoCloseable {
     private static final int MAX_PROBE_TARGETS = 3;
 
     /**
-     * The number of rounds that tunnels get to move off an uplink with an exhausted data budget
-     * without losing packets.
+     * The number of one-second selection rounds for which an uplink stays usable after its data budget is exhausted. The delay lets tunnels move to another uplink without losing packets.
      */
     private static final int GRACE_ROUNDS = 3;
 

@@ -43,8 +43,7 @@ public final class NftServiceTable implements ServiceTable {
     private final ServiceFingerprint fingerprint;
 
     /**
-     * The number of frontends for each backend count. The next field has the same for each session
-     * affinity timeout.
+     * The number of Service frontends that have each backend count. Similarly, {@link #affinities} is the number of frontends that have each session affinity timeout.
      */
     private final SortedMap<Integer, Integer> counts = new TreeMap<>();
 

@@ -17,9 +17,7 @@ import java.util.function.Consumer;
  */
 record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
     /**
-     * The size of the index range reserved for each backend count. The backends of a frontend with
-     * n backends are numbered from n times this value, so one rule serves all frontends with n
-     * backends.
+     * The maximum number of backends per Service frontend, which is also the spacing of backend indexes in the nftables map. A frontend with n backends uses the indexes from {@code n * MAX_BACKENDS}. The rule that picks one of n backends at random therefore finds entries only for frontends with exactly n backends, and can be shared by all of them.
      */
     static final int MAX_BACKENDS = 10_000;
 
@@ -31,7 +29,8 @@ record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
             consumer.accept(
                     new ServiceElement(
                             ServiceSet.LOCAL_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
-            return; // External clients use the same backend elements as peers.
+            return; // No backend elements are needed, because external clients use those of the
+                    // NodePort's frontend for tunnel traffic.
         }
         if (entry.kind() == Frontend.Kind.NODE_PORT) {
             consumer.accept(

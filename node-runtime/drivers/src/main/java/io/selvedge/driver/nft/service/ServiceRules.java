@@ -34,8 +34,7 @@ record ServiceRules(
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
 
     /**
-     * The backend count up to which rules always exist, so that most Service changes need no rule
-     * update.
+     * The highest number of backends per Service for which a load-balancing rule is always installed. Each backend count needs its own rule, so installing the rules for small counts in advance avoids a rule update for most Service changes.
      */
     private static final int PREALLOCATED_COUNTS = 6;
 
@@ -95,9 +94,7 @@ record ServiceRules(
     }
 
     /**
-     * Adds the DNAT chains. Each backend map is looked up twice, because a packet can pass the rule
-     * for the new backend count just before an update, and the rule for the old count just after
-     * it.
+     * Adds the DNAT chains that select a Service backend. There is one rule per backend count, and a packet that matches none is run through these rules a second time. The retry is needed if a Service's backend count changes while the packet is being evaluated, in which case the packet can miss both the old and the new rule.
      */
     private void addDnatChains(Map<String, List<String>> chains) {
         addBackendChain(chains, "draw", "IP daddr");
@@ -187,8 +184,9 @@ record ServiceRules(
                                                         baseConfig.tunnels().stream(),
                                                         Stream.of("lo", baseConfig.bridge())))
                                         + " masquerade",
-                                // This matches only if bridged packets bypass netfilter, in which
-                                // case replies would bypass it too.
+                                // This rule matches only if packets between pods on the bridge
+                                // bypass netfilter. Without masquerading, a backend's replies would
+                                // then skip the reverse translation.
                                 "iifname %s oifname %1$s masquerade".formatted(bridge())),
                         perFamily(
                                 TRANSPORTS

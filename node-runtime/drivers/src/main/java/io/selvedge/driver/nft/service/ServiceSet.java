@@ -26,16 +26,16 @@ enum ServiceSet {
      */
     HAIRPINS("set", "type ADDRESS . inet_proto . inet_service . ADDRESS . ADDRESS"),
     /**
-     * Maps a client and a frontend to the selected backend address, for session affinity. The
-     * packet path fills this map and the next two. Keys are limited to 16 bytes, so IPv6 addresses
-     * are hashed.
+     * Maps a client and a Service frontend to the selected backend address, for session affinity. The kernel fills this map, {@link #CLIENT_PORTS} and {@link #CLIENT_FRONTS} as it processes packets. Keys are limited to 16 bytes, so IPv6 addresses are hashed.
      */
     CLIENTS("map", affinityMapType("IP daddr")),
     CLIENT_PORTS("map", affinityMapType("th dport")),
     /** Maps a session affinity key to the frontend address that the client connected to. */
     CLIENT_FRONTS("map", affinityMapType("IP daddr"));
 
-    /** The sets whose elements come from the plan rather than from the packet path. */
+    /**
+     * The sets and maps whose elements Selvedge writes from the desired Service state. The kernel fills the remaining maps as it processes packets.
+     */
     static final List<ServiceSet> PLANNED =
             List.of(TO_TCP, TO_UDP, TO_SCTP, AFFINITY, NODE_PORTS, LOCAL_PORTS, HAIRPINS);
 

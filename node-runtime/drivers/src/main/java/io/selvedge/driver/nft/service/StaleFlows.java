@@ -50,8 +50,7 @@ final class StaleFlows {
     }
 
     /**
-     * Returns the cleanup for an incremental change. It covers only frontends that lost a backend,
-     * and new UDP ports.
+     * Returns the cleanup of conntrack and session affinity entries that an incremental Service change requires. It covers only frontends that lost a backend, and newly added UDP frontends.
      */
     static StaleFlows between(
             ServiceBaseConfig baseConfig, List<Frontend> before, List<Frontend> after) {
@@ -75,7 +74,7 @@ final class StaleFlows {
     }
 
     /**
-     * Extends the cleanup to entries that belong to no known frontend, for a full synchronization.
+     * Extends the cleanup to conntrack and session affinity entries that belong to no current Service frontend. Used for a full synchronization, when the previous frontends are unknown.
      */
     StaleFlows includeUnknown() {
         fullSync = true;
