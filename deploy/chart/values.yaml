@@ -1,5 +1,5 @@
 # Values have the same names as in FabEdge's chart where possible. For FabEdge's other values, see
-# docs/how-to/install-with-helm.md.
+# docs/reference/helm-values.md.
 
 cluster:
   # Required. The name of the fabric, as passed to 'selvedge enroll authority --fabric'.
